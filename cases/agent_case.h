@@ -36,7 +36,7 @@ inline Settings notify_lists(const std::string& active, const std::string& start
 class Agent {
  public:
   Agent(Lab& lab, int node, std::string directory = "/")
-      : lab_(lab), node_(lab.node(node)), directory_(std::move(directory)) {}
+      : lab_(lab), node_(lab.node(node)), working_directory_(std::move(directory)) {}
 
   /// Runs `action` with the default parameters of a clone, overridden by `overrides`. Expects the exit code
   /// `code`, and `text` on stderr.
@@ -48,7 +48,7 @@ class Agent {
                            {"CRM_meta_notify", "true"},
                            {"CRM_meta_timeout", "60000"}};
     for (const auto& [name, value] : overrides) parameters[name] = value;
-    std::string command = "cd " + directory_ + " && PATH=/run/manager:$PATH";
+    std::string command = "cd " + working_directory_ + " && PATH=/run/manager:$PATH";
     for (const auto& [name, value] : parameters) command += " OCF_RESKEY_" + name + "=" + shell_quoted(value);
     lab_.step(fmt::format("{} on {}", action, node_.name()));
     const CommandResult result =
@@ -66,11 +66,13 @@ class Agent {
   }
   /// Runs the start action for a volume that the lab has already mounted, so that the agent manages that
   /// mount.
-  void adopt() { expect(kDone, "start", notify_lists(links_to(numbers_of(lab_.nodes())), " ", " ")); }
+  void adopt_existing_mount() {
+    expect(kDone, "start", notify_lists(format_membership_links(numbers_of(lab_.nodes())), " ", " "));
+  }
 
   /// Replaces crm_mon and cibadmin by scripts that report `nodes` as online and clean, with the volume
   /// stopped.
-  void report_all_stopped(const NodeSet& nodes) {
+  void fake_volume_stopped_on(const NodeSet& nodes) {
     std::string crm_mon_nodes, cib_node_states;
     for (const int number : nodes) {
       crm_mon_nodes += fmt::format(R"(<node name="node{}" online="true" unclean="false"/>)", number);
@@ -86,20 +88,20 @@ class Agent {
     install_fake_tool("cibadmin", "<status>" + cib_node_states + "</status>");
   }
 
-  std::string links() { return links_on(lab_, node_); }
+  std::string membership_links() { return membership_links_on(lab_, node_); }
   bool mounted() { return node_.run("grep -q ' /mnt ocfs2 ' /proc/mounts").ok(); }
   /// Expects that the volume is not mounted and that its heartbeat region does not exist.
-  void expect_nothing_left() {
+  void expect_no_mount_or_heartbeat_region() {
     EXPECT_FALSE(mounted()) << node_.name();
     EXPECT_EQ(lab_.region(node_, lab_.o2cb().uuid()).remove(), "ENOENT") << node_.name();
   }
   Node& node() { return node_; }
-  //ALIAS void adopt() { adopt_existing_mount(); }  ///< name in earlier releases
-  //ALIAS std::string links() { return membership_links(); }  ///< name in earlier releases
-  //ALIAS /// Name in earlier releases.
-  //ALIAS void report_all_stopped(const NodeSet& nodes) { fake_volume_stopped_on(nodes); }
-  //ALIAS /// Name in earlier releases.
-  //ALIAS void expect_nothing_left() { expect_no_mount_or_heartbeat_region(); }
+  void adopt() { adopt_existing_mount(); }            ///< name in earlier releases
+  std::string links() { return membership_links(); }  ///< name in earlier releases
+  /// Name in earlier releases.
+  void report_all_stopped(const NodeSet& nodes) { fake_volume_stopped_on(nodes); }
+  /// Name in earlier releases.
+  void expect_nothing_left() { expect_no_mount_or_heartbeat_region(); }
 
  private:
   void install_fake_tool(const std::string& tool, const std::string& text) {
@@ -111,7 +113,7 @@ class Agent {
 
   Lab& lab_;
   Node& node_;
-  const std::string directory_;  ///< working directory in which the agent is called
+  const std::string working_directory_;  ///< working directory in which the agent is called
 };
 
 // Aliases for the names in earlier releases, which existing cases may use.

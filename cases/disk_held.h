@@ -22,7 +22,7 @@ inline void wait_data_write(Lab& lab, Node& node, const HeartbeatRegion& region,
           return request.at >= since && request.changes_data() && matches(request) &&
                  !region.slot_of(request.offset);
         });
-    return Seen{found, "no such write"};
+    return PredicateResult{found, "no such write"};
   });
 }
 

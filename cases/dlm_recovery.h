@@ -11,7 +11,7 @@ namespace o2lab {
 inline void wait_locks_recovered(Lab& lab, Duration limit) {
   const NodeSet living = numbers_of(lab.survivors());
   lab.wait_until("the survivors to recover the locks of the dead", limit, [&] {
-    Seen seen{true, ""};
+    PredicateResult seen{true, ""};
     for (Node* node : lab.survivors()) {
       const NodeSet dead = lab.o2cb().domain_map(*node, "Recovery Map");
       seen.done = seen.done && dead.empty() && lab.o2cb().domain_nodes(*node) == living;

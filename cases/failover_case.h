@@ -13,7 +13,7 @@ namespace o2lab {
 /// `node` and begin with `prefix`.
 inline std::function<bool(const Event&)> is_power_reply(int node, const std::string& prefix) {
   return [node, prefix](const Event& event) {
-    return event.node == node && event.is(event_type::kPowerDone) &&
+    return event.node == node && event.is(event_type::kPowerRequestCompleted) &&
            event.fields.value("answer", "").starts_with(prefix);
   };
 }
@@ -29,30 +29,31 @@ inline void expect_nobody_fenced(Lab& lab, size_t since) {
 }
 
 /// Returns the names of the membership links that `node` has in the heartbeat region of `volume`.
-inline std::string links_on(Lab& lab, Node& node, int volume = 0) {
+inline std::string membership_links_on(Lab& lab, Node& node, int volume = 0) {
   return lab.region(node, lab.o2cb().uuid(volume)).links();
 }
 
-/// Returns the text that links_on() yields when exactly `members` are linked, such as "node1 node2".
-inline std::string links_to(const NodeSet& members) {
+/// Returns the text that membership_links_on() yields when exactly `members` are linked, such as "node1
+/// node2".
+inline std::string format_membership_links(const NodeSet& members) {
   std::string links;
   for (const int number : members) links += fmt::format("{}node{}", links.empty() ? "" : " ", number);
   return links;
 }
 
 /// Waits until every node of `expected` has membership links to exactly the nodes of `expected` for `volume`.
-inline void wait_links(Lab& lab, const NodeSet& expected, Duration limit, int volume = 0) {
-  const std::string links = links_to(expected);
+inline void wait_for_membership_links(Lab& lab, const NodeSet& expected, Duration limit, int volume = 0) {
+  const std::string links = format_membership_links(expected);
   for (Node* node : lab.nodes(expected))
     lab.wait_until(fmt::format("the links on {} to be {}", node->name(), links), limit, [&] {
-      const std::string now = links_on(lab, *node, volume);
-      return Seen{now == links, now};
+      const std::string now = membership_links_on(lab, *node, volume);
+      return PredicateResult{now == links, now};
     });
 }
 
 /// Waits until the lab's writer and lock processes (o2work) on `node` have exited, so that they have no file
 /// open.
-inline void wait_unused(Lab& lab, Node& node) {
+inline void wait_for_workload_exit(Lab& lab, Node& node) {
   wait_ended(lab.hub(), node, "o2work", 60s);
 }
 
@@ -82,7 +83,7 @@ inline void expect_recovery_waits_for_fencing(
     Lab& lab, HostPower::Supply supply, const std::function<void(size_t)>& wait_attempts,
     const std::function<void(size_t, TimePoint, const Writers&)>& check_recovery) {
   const NodeSet all = numbers_of(lab.nodes());
-  LockOfTheDying lock(lab, 3, 1);
+  FailoverLock lock(lab, 3, 1);
   const Writers writers(lab, 3, 1);
   HostPower& power = lab.cluster().host_power();
   power.set(supply);
@@ -91,7 +92,7 @@ inline void expect_recovery_waits_for_fencing(
   wait_attempts(before);
   lab.let_pass("no recovery before node 3 is fenced", 10s);
   for (Node* node : lab.survivors()) {
-    EXPECT_EQ(links_on(lab, *node), links_to(all)) << node->name();
+    EXPECT_EQ(membership_links_on(lab, *node), format_membership_links(all)) << node->name();
     EXPECT_EQ(lab.o2cb().domain_nodes(*node), all) << node->name();
   }
   EXPECT_FALSE(lock.granted());
@@ -103,11 +104,11 @@ inline void expect_recovery_waits_for_fencing(
 }
 
 /// Waits until the journal of `dead` has been replayed on both volumes.
-inline void wait_replayed_on_both(Lab& lab, int dead, size_t since, Duration limit) {
+inline void wait_for_replay_on_both_volumes(Lab& lab, int dead, size_t since, Duration limit) {
   lab.wait_until(fmt::format("the journal of node {} to be replayed on both volumes", dead), limit, [&] {
     const size_t replayed =
         lab.events().since(since, line_of(0, fmt::format("End replay journal (node {}", dead))).size();
-    return Seen{replayed >= 2, fmt::format("on {}", replayed)};
+    return PredicateResult{replayed >= 2, fmt::format("on {}", replayed)};
   });
 }
 
@@ -152,7 +153,7 @@ inline void expect_recovered(Lab& lab, int dead, size_t since, TimePoint at, con
 
 /// When two nodes try to fence each other, the request of the node that must lose is delayed by this time,
 /// which is longer than the case runs.
-constexpr std::chrono::seconds kHeadStart = 600s;
+constexpr std::chrono::seconds kLosingFenceRequestDelay = 600s;
 
 /// Time limits for a fence race, in which two nodes try to fence each other.
 struct FenceLimits {
@@ -161,10 +162,10 @@ struct FenceLimits {
 };
 
 /// Runs a fence race: cuts the network between nodes 1 and 2, so that each node wants to fence the other. The
-/// caller has delayed the request of node 2 by kHeadStart, and `wait_delayed` waits until node 2 reports that
-/// delay. The power switch holds all requests until then, and no membership link may be removed in that time.
-/// `check_recovery` is called as in expect_recovery_waits_for_fencing().
-inline void two_fence_each_other(
+/// caller has delayed the request of node 2 by kLosingFenceRequestDelay, and `wait_delayed` waits until node
+/// 2 reports that delay. The power switch holds all requests until then, and no membership link may be
+/// removed in that time. `check_recovery` is called as in expect_recovery_waits_for_fencing().
+inline void run_two_node_fence_race(
     Lab& lab, const std::function<void(size_t)>& wait_delayed, const FenceLimits& limits,
     const std::function<void(size_t, TimePoint, const Writers&)>& check_recovery) {
   const Writers writers(lab, 2, 1);
@@ -174,7 +175,8 @@ inline void two_fence_each_other(
   const Undo cut = lab.cut({1}, {2});
   lab.wait_event("a fence request", before, limits.asked, is_fence_request);
   wait_delayed(before);
-  for (Node* node : lab.nodes()) EXPECT_EQ(links_on(lab, *node), links_to({1, 2})) << node->name();
+  for (Node* node : lab.nodes())
+    EXPECT_EQ(membership_links_on(lab, *node), format_membership_links({1, 2})) << node->name();
   lab.step("make fencing work");
   auto fence = lab.expect_fence(lab.node(2), Cause::host_power, within(limits.switched));
   const TimePoint fencing_enabled_at = Clock::now();
@@ -206,29 +208,33 @@ inline void waits_for_fencing(Lab& lab, HostPower::Supply supply,
 inline void wait_refused(Lab& lab, size_t since, Duration limit) {
   wait_three_failed_fences(lab, since, limit);
 }
-//ALIAS /// Name in earlier releases.
-//ALIAS inline std::string links_on(Lab& lab, Node& node, int volume = 0) {
-//ALIAS   return membership_links_on(lab, node, volume);
-//ALIAS }
-//ALIAS /// Name in earlier releases.
-//ALIAS inline std::string links_to(const NodeSet& members) { return format_membership_links(members); }
-//ALIAS /// Name in earlier releases.
-//ALIAS inline void wait_links(Lab& lab, const NodeSet& expected, Duration limit, int volume = 0) {
-//ALIAS   wait_for_membership_links(lab, expected, limit, volume);
-//ALIAS }
-//ALIAS /// Name in earlier releases.
-//ALIAS inline void wait_unused(Lab& lab, Node& node) { wait_for_workload_exit(lab, node); }
-//ALIAS /// Name in earlier releases.
-//ALIAS inline void wait_replayed_on_both(Lab& lab, int dead, size_t since, Duration limit) {
-//ALIAS   wait_for_replay_on_both_volumes(lab, dead, since, limit);
-//ALIAS }
-//ALIAS /// Name in earlier releases.
-//ALIAS constexpr std::chrono::seconds kHeadStart = kLosingFenceRequestDelay;
-//ALIAS /// Name in earlier releases.
-//ALIAS inline void two_fence_each_other(
-//ALIAS     Lab& lab, const std::function<void(size_t)>& wait_delayed, const FenceLimits& limits,
-//ALIAS     const std::function<void(size_t, TimePoint, const Writers&)>& check_recovery) {
-//ALIAS   run_two_node_fence_race(lab, wait_delayed, limits, check_recovery);
-//ALIAS }
+/// Name in earlier releases.
+inline std::string links_on(Lab& lab, Node& node, int volume = 0) {
+  return membership_links_on(lab, node, volume);
+}
+/// Name in earlier releases.
+inline std::string links_to(const NodeSet& members) {
+  return format_membership_links(members);
+}
+/// Name in earlier releases.
+inline void wait_links(Lab& lab, const NodeSet& expected, Duration limit, int volume = 0) {
+  wait_for_membership_links(lab, expected, limit, volume);
+}
+/// Name in earlier releases.
+inline void wait_unused(Lab& lab, Node& node) {
+  wait_for_workload_exit(lab, node);
+}
+/// Name in earlier releases.
+inline void wait_replayed_on_both(Lab& lab, int dead, size_t since, Duration limit) {
+  wait_for_replay_on_both_volumes(lab, dead, since, limit);
+}
+/// Name in earlier releases.
+constexpr std::chrono::seconds kHeadStart = kLosingFenceRequestDelay;
+/// Name in earlier releases.
+inline void two_fence_each_other(
+    Lab& lab, const std::function<void(size_t)>& wait_delayed, const FenceLimits& limits,
+    const std::function<void(size_t, TimePoint, const Writers&)>& check_recovery) {
+  run_two_node_fence_race(lab, wait_delayed, limits, check_recovery);
+}
 
 }  // namespace o2lab

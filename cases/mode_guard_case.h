@@ -20,7 +20,7 @@ inline void expect_refused(Lab& lab, Node& node, const std::string& command, int
 }
 
 /// Creates the volume's heartbeat region on `node`, with `node` as the only member.
-inline void link_only_itself(Lab& lab, Node& node) {
+inline void create_single_member_region(Lab& lab, Node& node) {
   UserRegion region = lab.region(node, lab.o2cb().uuid());
   ASSERT_EQ(region.make(), "ok");
   ASSERT_EQ(region.link(node.number()).substr(0, 2), "ok");
@@ -36,11 +36,13 @@ inline void wait_write_in_flight(Lab& lab, Node& node) {
   lab.wait_until(fmt::format("a write of {} to be in flight", node.name()), 30s, [&] {
     const CommandResult writes = node.run(
         "set -- $(cat /sys/class/block/$(basename $(readlink -f /dev/shared0))/inflight); [ $2 -gt 0 ]");
-    return Seen{writes.ok(), "no write is in flight"};
+    return PredicateResult{writes.ok(), "no write is in flight"};
   });
 }
 
-//ALIAS /// Name in earlier releases.
-//ALIAS inline void link_only_itself(Lab& lab, Node& node) { create_single_member_region(lab, node); }
+/// Name in earlier releases.
+inline void link_only_itself(Lab& lab, Node& node) {
+  create_single_member_region(lab, node);
+}
 
 }  // namespace o2lab::mode_guard_cases

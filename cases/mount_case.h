@@ -17,19 +17,19 @@ class HeldMount {
       : lab_(lab),
         node_(node),
         region_(lab.heartbeat_region()),
-        held_(lab.fault_disk(node, disk_hang().writes().but_heartbeat())),
-        mounting_(lab.stack().begin_mount(node)) {}
+        write_hang_fault_(lab.fault_disk(node, disk_hang().writes().but_heartbeat())),
+        mount_process_(lab.stack().begin_mount(node)) {}
 
   /// Waits until the mount is blocked by a held write.
   void wait_held() {
-    wait_held_write(lab_, node_, region_, begun_, 60s);
-    ASSERT_TRUE(mounting_->running()) << "the mount of " << node_.name() << " has ended";
+    wait_held_write(lab_, node_, region_, mount_started_at_, 60s);
+    ASSERT_TRUE(mount_process_->running()) << "the mount of " << node_.name() << " has ended";
   }
   /// Releases the held writes. The mount must then succeed within `limit`.
   void release(Duration limit) {
-    EXPECT_TRUE(mounting_->running()) << node_.name() << " mounted although its writes were held";
-    held_.now();
-    mounting_->wait(Deadline::in(limit)).check();
+    EXPECT_TRUE(mount_process_->running()) << node_.name() << " mounted although its writes were held";
+    write_hang_fault_.now();
+    mount_process_->wait(Deadline::in(limit)).check();
   }
 
   // Names in earlier releases, which existing cases may use.
@@ -39,9 +39,9 @@ class HeldMount {
   Lab& lab_;
   Node& node_;
   const HeartbeatRegion region_;
-  const TimePoint begun_ = Clock::now();
-  Undo held_;
-  std::unique_ptr<RemoteProcess> mounting_;
+  const TimePoint mount_started_at_ = Clock::now();
+  Undo write_hang_fault_;
+  std::unique_ptr<RemoteProcess> mount_process_;
 };
 
 }  // namespace o2lab

@@ -18,7 +18,7 @@ class PacemakerCase {
   /// through the lab's power switch.
   explicit PacemakerCase(Lab& lab)
       : lab_(lab), pacemaker_(lab.cluster(), lab.hub(), stack_config::power_switch(lab.cluster().size())) {
-    pacemaker_.take_over();
+    pacemaker_.mark_as_started();
   }
   /// Starts Pacemaker in a case with Until(Ready::o2cb). `fencing` is the XML of a fence device from
   /// stack_config.
@@ -68,7 +68,7 @@ class PacemakerCase {
  private:
   void start_pacemaker(int number) {
     pacemaker_.start({&lab_.node(number)});
-    pacemaker_.wait_online(numbers_of(lab_.survivors()), Pacemaker::kFormed);
+    pacemaker_.wait_online(numbers_of(lab_.survivors()), Pacemaker::kAllOnlineTimeout);
   }
 };
 
@@ -76,9 +76,9 @@ class PacemakerCase {
 class PacemakerStack : public PacemakerCase {
  public:
   /// The maximum time from the removal of the last membership link to the end of the recovery.
-  static constexpr Duration kRecovery = 60s;
-  //ALIAS static constexpr Duration kRecovery = kMaxRecoveryTime;  ///< name in earlier releases
-  static constexpr const char* kVolume = Pacemaker::kVolume;
+  static constexpr Duration kMaxRecoveryTime = 60s;
+  static constexpr Duration kRecovery = kMaxRecoveryTime;  ///< name in earlier releases
+  static constexpr const char* kVolume = Pacemaker::kVolumeResource;
 
   /// Uses the Pacemaker and the clone that Until(Ready::managed) has started.
   explicit PacemakerStack(Lab& lab) : PacemakerCase(lab), uses_power_switch_(true) { wait_mounted(); }
@@ -97,7 +97,7 @@ class PacemakerStack : public PacemakerCase {
     lab_.o2cb().wait_domain(lab_.nodes(expected), expected, Deadline::in(kTransitionTimeout));
     pacemaker_.wait_started(kVolume, expected, kTransitionTimeout);
     // Pacemaker reports a clone as stopped before it notifies the other nodes.
-    wait_links(lab_, expected, kTransitionTimeout);
+    wait_for_membership_links(lab_, expected, kTransitionTimeout);
   }
 
   /// Expects the survivors to fence and recover the node `dead` within the time limits for Pacemaker, without
@@ -107,9 +107,9 @@ class PacemakerStack : public PacemakerCase {
     o2lab::expect_recovered(
         lab_, dead, since, at,
         {.fenced = uses_power_switch_ ? std::optional(within(Pacemaker::fenced_latest(nodes))) : std::nullopt,
-         .stall = Pacemaker::unlinked_latest(nodes) + kRecovery,
+         .stall = Pacemaker::unlinked_latest(nodes) + kMaxRecoveryTime,
          .moved = kTransitionTimeout,
-         .recovery = kRecovery},
+         .recovery = kMaxRecoveryTime},
         writers, [this](const NodeSet& survivors) { wait_members(survivors); });
   }
 

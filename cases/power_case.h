@@ -9,7 +9,7 @@ namespace o2lab {
 
 /// Remounts all volumes with barrier=1, so that a sync flushes the disk's write cache. The default of OCFS2
 /// is barrier=0.
-inline void flush_on_sync(Lab& lab) {
+inline void remount_with_write_barriers(Lab& lab) {
   on_each(lab.survivors(), [&](Node& node) {
     for (int volume = 0; volume < lab.spec().volumes; ++volume)
       node.sh("mount -o remount,barrier=1 " + o2cb_script::mount_point(volume));
@@ -40,7 +40,7 @@ class UnsyncedWork {
           "mkdir /mnt/unsynced-{0} && cd /mnt/unsynced-{0} || exit; echo begun; while :; do for i in 1 2 3 4; do dd if=/dev/urandom of=new bs=64k count=1 oflag=direct status=none; mv new $i; done; done",
           node->number())));
       lab.wait_until("unsynced work on " + node->name(), 60s, [&] {
-        return Seen{!work_.back()->lines().empty(), "it has not begun"};
+        return PredicateResult{!work_.back()->lines().empty(), "it has not begun"};
       });
     }
   }
@@ -51,7 +51,9 @@ class UnsyncedWork {
 
 // Names in earlier releases, which existing cases may use.
 using Unsynced = UnsyncedWork;
-//ALIAS /// Name in earlier releases.
-//ALIAS inline void flush_on_sync(Lab& lab) { remount_with_write_barriers(lab); }
+/// Name in earlier releases.
+inline void flush_on_sync(Lab& lab) {
+  remount_with_write_barriers(lab);
+}
 
 }  // namespace o2lab

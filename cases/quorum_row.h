@@ -99,52 +99,56 @@ class QuorumExpectation {
       : QuorumExpectation(lab, std::move(verdicts),
                           between(quorum_window(lab).not_before, quorum_window(lab).within + extra_time)) {}
   QuorumExpectation(Lab& lab, Verdicts verdicts, Window window)
-      : lab_(lab), verdicts_(std::move(verdicts)), window_(window), since_(lab.events().position()) {
-    for (const auto& [node, verdict] : verdicts_)
+      : lab_(lab),
+        expected_decisions_(std::move(verdicts)),
+        decision_time_window_(window),
+        first_event_index_(lab.events().position()) {
+    for (const auto& [node, verdict] : expected_decisions_)
       if (verdict.rfind("fences", 0) == 0)
         fences_.push_back(lab.expect_fence(lab.node(node), Cause::quorum, window));
   }
 
-  size_t since() const { return since_; }
+  size_t since() const { return first_event_index_; }
 
   /// Waits until `observer` reports its connection to each of `peers` as idle. From then on, the quorum
   /// decision of `observer` is pending.
   void wait_idle(int observer, const NodeSet& peers) {
     for (const int peer : peers)
-      lab_.wait_event(fmt::format("node {} to report node {} as idle", observer, peer), since_,
-                      window_.within,
-                      [&](const Event& event) { return event.node == observer && is_idle(event, peer); });
+      lab_.wait_event(fmt::format("node {} to report node {} as idle", observer, peer), first_event_index_,
+                      decision_time_window_.within, [&](const Event& event) {
+                        return event.node == observer && is_idle_timeout_event(event, peer);
+                      });
   }
 
   /// Waits for the expected decisions and compares them with the actual ones. If some node must make no
   /// decision, also waits until the deadline has passed. With `check_delay`, also checks that each decision
   /// was delayed long enough for the heartbeat of a dead peer to time out.
   void verify(bool check_delay = true) {
-    if (!lab_.has_o2cb() && verdicts_.empty()) {
+    if (!lab_.has_o2cb() && expected_decisions_.empty()) {
       // Only o2cb nodes make quorum decisions of their own. On the other cluster stacks, the case only waits
       // long enough for the peers to fence a node.
-      lab_.let_pass("time for a fence", time_for_any_decision(lab_));
-      return nobody_misses_anybody(lab_, since_);
+      lab_.let_pass("time for a fence", time_to_detect_and_fence(lab_));
+      return expect_all_alive(lab_, first_event_index_);
     }
     // `decision_time_window_` applies only to nodes that fence themselves. A node that stays up may decide
     // later, because it may notice the fault only through the o2net idle timeout.
-    const Duration latest = std::max(window_.within, quorum_window(lab_).within);
-    for (const auto& [node, verdict] : verdicts_)
+    const Duration latest = std::max(decision_time_window_.within, quorum_window(lab_).within);
+    for (const auto& [node, verdict] : expected_decisions_)
       lab_.wait_until(fmt::format("node {} to decide", node), time_left(latest) + 5s, [&, n = node] {
-        const auto so_far = decisions_from("console", "quorum_decision", decision_from_console);
-        return Seen{so_far.count(n) != 0, verdicts_text(so_far)};
+        const auto so_far = quorum_decisions_in_events("console", "quorum_decision", decision_from_console);
+        return PredicateResult{so_far.count(n) != 0, verdicts_text(so_far)};
       });
     for (ExpectedFence& fence : fences_) fence.wait();
-    if (verdicts_.size() < static_cast<size_t>(lab_.cluster().size()) && time_left(latest) > 0s)
+    if (expected_decisions_.size() < static_cast<size_t>(lab_.cluster().size()) && time_left(latest) > 0s)
       lab_.let_pass("time for an unexpected decision", time_left(latest));
     compare_decisions();
     if (!check_delay) return;
-    for (const auto& [node, verdict] : verdicts_) check_decision_delay(node);
+    for (const auto& [node, verdict] : expected_decisions_) check_decision_delay(node);
   }
 
   /// Expects that no node has made a decision yet.
   void expect_undecided() {
-    EXPECT_EQ(verdicts_text(decisions_from("console", "quorum_decision", decision_from_console)),
+    EXPECT_EQ(verdicts_text(quorum_decisions_in_events("console", "quorum_decision", decision_from_console)),
               "no decision");
   }
 
@@ -152,27 +156,28 @@ class QuorumExpectation {
   void judge(bool check_delay = true) { verify(check_delay); }
 
  private:
-  static bool is_idle(const Event& event, int peer) {
+  static bool is_idle_timeout_event(const Event& event, int peer) {
     const std::string text = event.fields.value("text", "");
     return event.is(event_type::kConsoleLine) &&
            text.find(fmt::format("(num {})", peer)) != std::string::npos &&
            text.find("has been idle for") != std::string::npos;
   }
 
-  Duration time_left(Duration timeout) const { return begun_ + timeout - Clock::now(); }
+  Duration time_left(Duration timeout) const { return created_at_ + timeout - Clock::now(); }
 
-  std::multimap<int, std::string> decisions_from(const std::string& source, const std::string& kind,
-                                                 std::string (*parse)(const Event&)) const {
+  std::multimap<int, std::string> quorum_decisions_in_events(const std::string& source,
+                                                             const std::string& kind,
+                                                             std::string (*parse)(const Event&)) const {
     std::multimap<int, std::string> out;
-    for (const Event& event :
-         lab_.events().since(since_, [&](const Event& e) { return e.source == source && e.kind == kind; }))
+    for (const Event& event : lab_.events().since(
+             first_event_index_, [&](const Event& e) { return e.source == source && e.kind == kind; }))
       out.emplace(event.node, parse(event));
     return out;
   }
 
   void compare_decisions() {
-    const std::multimap<int, std::string> wanted(verdicts_.begin(), verdicts_.end());
-    EXPECT_EQ(verdicts_text(decisions_from("console", "quorum_decision", decision_from_console)),
+    const std::multimap<int, std::string> wanted(expected_decisions_.begin(), expected_decisions_.end());
+    EXPECT_EQ(verdicts_text(quorum_decisions_in_events("console", "quorum_decision", decision_from_console)),
               verdicts_text(wanted));
     // A node that resets itself loses its last trace events, so only the nodes that stay up must have one.
     if (!has_tracepoints(lab_)) return;
@@ -180,18 +185,18 @@ class QuorumExpectation {
     for (const auto& [node, verdict] : wanted)
       if (verdict.rfind("stays", 0) == 0)
         lab_.wait_until(fmt::format("the tracepoint of node {}", node), 20s, [&, n = node] {
-          const auto so_far = decisions_from("trace", "o2quo_decision", decision_from_trace);
-          return Seen{so_far.count(n) != 0, verdicts_text(so_far)};
+          const auto so_far = quorum_decisions_in_events("trace", "o2quo_decision", decision_from_trace);
+          return PredicateResult{so_far.count(n) != 0, verdicts_text(so_far)};
         });
-    const auto traced = decisions_from("trace", "o2quo_decision", decision_from_trace);
+    const auto traced = quorum_decisions_in_events("trace", "o2quo_decision", decision_from_trace);
     for (const auto& [node, verdict] : wanted) {
       if (verdict.rfind("stays", 0) == 0) {
         EXPECT_EQ(traced.count(node), 1u) << "tracepoint on node " << node;
       }
     }
     for (const auto& [node, verdict] : traced) {
-      const auto known = verdicts_.find(node);
-      EXPECT_EQ(verdict, known == verdicts_.end() ? "nothing" : known->second)
+      const auto known = expected_decisions_.find(node);
+      EXPECT_EQ(verdict, known == expected_decisions_.end() ? "nothing" : known->second)
           << "tracepoint on node " << node;
     }
   }
@@ -200,8 +205,9 @@ class QuorumExpectation {
   /// delay is measured with the node's own clock.
   void check_decision_delay(int node) {
     double lost_at = 0, decided_at = 0;
-    for (const Event& event : lab_.events().since(
-             since_, [&](const Event& e) { return e.node == node && e.is(event_type::kConsoleLine); })) {
+    for (const Event& event : lab_.events().since(first_event_index_, [&](const Event& e) {
+           return e.node == node && e.is(event_type::kConsoleLine);
+         })) {
       const std::string text = event.fields.value("text", "");
       if (lost_at == 0 && (text.find("has been idle for") != std::string::npos ||
                            text.find("No longer connected to") != std::string::npos))
@@ -213,10 +219,10 @@ class QuorumExpectation {
   }
 
   Lab& lab_;
-  const Verdicts verdicts_;
-  const Window window_;
-  const size_t since_;
-  const TimePoint begun_ = Clock::now();
+  const Verdicts expected_decisions_;
+  const Window decision_time_window_;
+  const size_t first_event_index_;
+  const TimePoint created_at_ = Clock::now();
   std::vector<ExpectedFence> fences_;
 };
 

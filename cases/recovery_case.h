@@ -20,44 +20,49 @@ class HeldReplay {
     // The writers on the survivors are stopped, because further writes would fill the disk's queue of hanging
     // requests and then block the heartbeat as well.
     for (const int survivor : {1, 2}) writers_.at(survivor)->stop();
-    since_ = lab.events().position();
+    first_event_index_ = lab.events().position();
     lab.step("kill node 3");
     const TimePoint killed = lab.kill(lab.node(3));
     for (const int survivor : {1, 2})
-      held_.emplace(survivor, lab.fault_disk(lab.node(survivor), disk_hang().writes().but_heartbeat()));
-    replaying_ = lab.wait_event("a survivor to begin the replay of node 3's journal", since_,
-                                recovery_latest(lab) + 30s, line_of(0, "Begin replay journal (node 3"))
-                     .node;
+      write_hang_by_node_.emplace(survivor,
+                                  lab.fault_disk(lab.node(survivor), disk_hang().writes().but_heartbeat()));
+    replaying_node_number_ =
+        lab.wait_event("a survivor to begin the replay of node 3's journal", first_event_index_,
+                       recovery_latest(lab) + 30s, line_of(0, "Begin replay journal (node 3"))
+            .node;
     wait_held_write(lab, replaying_node(), region_, killed, 30s);
-    EXPECT_TRUE(lab.events().since(since_, line_of(0, "End replay journal")).empty())
+    EXPECT_TRUE(lab.events().since(first_event_index_, line_of(0, "End replay journal")).empty())
         << "the replay was not held";
   }
 
-  Node& replaying_node() { return lab_.node(replaying_); }
-  Node& other_survivor() { return lab_.node(3 - replaying_); }
-  void release_writes(const Node& node) { held_.at(node.number()).now(); }
+  Node& replaying_node() { return lab_.node(replaying_node_number_); }
+  Node& other_survivor() { return lab_.node(3 - replaying_node_number_); }
+  void release_writes(const Node& node) { write_hang_by_node_.at(node.number()).now(); }
 
   /// Releases the writes of both survivors, and expects the replay to complete.
   void expect_replay_completes() {
-    EXPECT_TRUE(lab_.events().since(since_, line_of(0, "End replay journal")).empty())
+    EXPECT_TRUE(lab_.events().since(first_event_index_, line_of(0, "End replay journal")).empty())
         << "the replay was not held";
-    for (auto& [node, held] : held_) held.now();
-    wait_replayed(lab_, 3, since_, recovery_latest(lab_) + 30s, replaying_);
+    for (auto& [node, held] : write_hang_by_node_) held.now();
+    wait_replayed(lab_, 3, first_event_index_, recovery_latest(lab_) + 30s, replaying_node_number_);
     expect_cluster_intact({1, 2});
   }
 
   /// Expects the only remaining node to replay the journals of both dead nodes and to keep working. Call it
   /// after the node that began the journal replay has died.
   void expect_other_recovers_both() {
-    EXPECT_TRUE(lab_.events().since(since_, line_of(replaying_, "End replay journal")).empty())
-        << "node " << replaying_ << " died too late: it had replayed the journal";
     EXPECT_TRUE(lab_.events()
-                    .since(since_, [](const Event& event) { return event.is(event_type::kDiskPathFull); })
+                    .since(first_event_index_, line_of(replaying_node_number_, "End replay journal"))
+                    .empty())
+        << "node " << replaying_node_number_ << " died too late: it had replayed the journal";
+    EXPECT_TRUE(lab_.events()
+                    .since(first_event_index_,
+                           [](const Event& event) { return event.is(event_type::kDiskRequestQueueFull); })
                     .empty())
         << "heartbeat was held as well";
-    for (const int dead : {3, replaying_})
-      wait_replayed(lab_, dead, since_, recovery_latest(lab_) + 30s, 3 - replaying_);
-    expect_cluster_intact({3 - replaying_});
+    for (const int dead : {3, replaying_node_number_})
+      wait_replayed(lab_, dead, first_event_index_, recovery_latest(lab_) + 30s, 3 - replaying_node_number_);
+    expect_cluster_intact({3 - replaying_node_number_});
   }
 
   // Names in earlier releases, which existing cases may use.
@@ -71,15 +76,15 @@ class HeldReplay {
   void expect_cluster_intact(const NodeSet& survivors) {
     lab_.stack().wait_members(lab_.nodes(survivors), survivors, Deadline::in(recovery_latest(lab_)));
     for (const auto& [node, writer] : writers_) lab_.check_appended(other_survivor(), *writer);
-    keep_working(lab_);
+    expect_writable(lab_);
   }
 
   Lab& lab_;
   const HeartbeatRegion region_;
   const std::map<int, std::unique_ptr<Appender>> writers_;  ///< the writer on each node, by node number
-  size_t since_ = 0;
-  int replaying_ = 0;
-  std::map<int, Undo> held_;  ///< the disk fault of each survivor, by node number
+  size_t first_event_index_ = 0;
+  int replaying_node_number_ = 0;
+  std::map<int, Undo> write_hang_by_node_;  ///< the disk fault of each survivor, by node number
 };
 
 }  // namespace o2lab

@@ -10,7 +10,8 @@ namespace o2lab {
 /// does not cause a retry of the case with a slower lab clock.
 inline void expect_same_data(Lab& lab, const std::string& seen, const std::string& wanted,
                              const std::string& what) {
-  if (seen != wanted) lab.fail_by_data(fmt::format("{}: \"{}\", not \"{}\"", what, seen, wanted));
+  if (seen != wanted)
+    lab.fail_with_data_corruption(fmt::format("{}: \"{}\", not \"{}\"", what, seen, wanted));
 }
 
 }  // namespace o2lab

@@ -20,8 +20,8 @@ class Sbd {
   /// The latest time at which the watchdog fires. The i6300esb counts slightly slower than real time
   /// (drivers/watchdog/i6300esb.c, QEMU's hw/watchdog/wdt_i6300esb.c), and QEMU's timer can be late on a busy
   /// host.
-  static constexpr Duration kWatchdogLatest = kWatchdog + 3s;
-  //ALIAS static constexpr Duration kWatchdogLatest = kMaxTimeToWatchdogReset;  ///< name in earlier releases
+  static constexpr Duration kMaxTimeToWatchdogReset = kWatchdog + 3s;
+  static constexpr Duration kWatchdogLatest = kMaxTimeToWatchdogReset;  ///< name in earlier releases
 
   inline static const std::string kDevice = o2cb_script::device(1);
 
@@ -29,20 +29,21 @@ class Sbd {
     on_each(lab.nodes(), [](Node& node) {
       node.sh("mkdir -p /etc/default && echo 'SBD_DEVICE=\"" + kDevice + "\"' > /etc/default/sbd");
     });
-    lab.node(1).sh(fmt::format("{} -1 {} -4 {} create", kSbd, kWatchdog / 1s, kMessageWait / 1s), 60s);
+    lab.node(1).sh(fmt::format("{} -1 {} -4 {} create", kSbdCommandPrefix, kWatchdog / 1s, kMessageWait / 1s),
+                   60s);
     on_each(lab.nodes(), [](Node& node) { start(node); });
     lab.wait_until("sbd to have a slot for each node", 60s, [&] {
-      const std::string slots = lab.node(1).run(kSbd + " list").out;
+      const std::string slots = lab.node(1).run(kSbdCommandPrefix + " list").out;
       bool all = true;
       for (Node* node : lab.nodes()) all = all && slots.find(node->name()) != std::string::npos;
-      return Seen{all, slots};
+      return PredicateResult{all, slots};
     });
   }
   static void start(Node& node, const std::string& options = "") {
     // The output of sbd is redirected to a file, because the daemon keeps running and would otherwise keep
     // the SSH session open.
     node.sh(
-        "modprobe i6300esb && { " + kSbd + " " + options +
+        "modprobe i6300esb && { " + kSbdCommandPrefix + " " + options +
             " -W -w /dev/watchdog -p /run/sbd.pid watch </dev/null >/run/sbd.log 2>&1 || { cat /run/sbd.log >&2; false; }; }",
         60s);
   }
@@ -53,18 +54,18 @@ class Sbd {
   }
   /// Returns the command that sends a poison pill to `victim`. The command exits after kMessageWait.
   static std::string poison_command(const std::string& victim) {
-    return kSbd + " message " + victim + " reset";
+    return kSbdCommandPrefix + " message " + victim + " reset";
   }
   void poison(Node& sender, Node& victim) { sender.sh(poison_command(victim.name()), kMessageWait + 30s); }
   /// Stops sbd and formats its disk again, because the lab checks every volume after the case.
-  void end() {
+  void stop_all_and_reformat_disk() {
     for (Node* node : lab_.survivors()) stop(*node);
     lab_.survivors().front()->sh(o2cb_script::mkfs(lab_.topology(), 1), 60s);
   }
-  //ALIAS void end() { stop_all_and_reformat_disk(); }  ///< name in earlier releases
+  void end() { stop_all_and_reformat_disk(); }  ///< name in earlier releases
 
  private:
-  inline static const std::string kSbd = "sbd -d " + kDevice;
+  inline static const std::string kSbdCommandPrefix = "sbd -d " + kDevice;
   Lab& lab_;
 };
 

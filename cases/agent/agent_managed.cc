@@ -38,28 +38,29 @@ LAB_CASE(
     pacemaker.wait_view("the agent to refuse " + text, PacemakerCase::kTransitionTimeout,
                         [&](const PacemakerView& view) {
                           for (const std::string& failure : view.failures)
-                            if (failure.find(text) != std::string::npos) return Seen{true, failure};
-                          return Seen{false, "no such failure"};
+                            if (failure.find(text) != std::string::npos)
+                              return PredicateResult{true, failure};
+                          return PredicateResult{false, "no such failure"};
                         });
     EXPECT_FALSE(PacemakerCase::mounted_on(node));
   };
   lab.step("set the meta attribute requires in the resource defaults");
   node.sh("crm_attribute --type rsc_defaults --name requires --update nothing", kCommandTimeout);
-  pacemaker.add_resource(stack_config::membership_clone(lab.topology(), Pacemaker::kVolume));
+  pacemaker.add_resource(stack_config::membership_clone(lab.topology(), Pacemaker::kVolumeResource));
   wait_for_refusal("requires=nothing");
 
   lab.step("set the meta attribute requires on the clone");
   node.sh("crm_attribute --type rsc_defaults --name requires --delete", kCommandTimeout);
   const std::string clone_meta_command =
-      fmt::format("crm_resource --resource {}-clone --meta ", Pacemaker::kVolume);
+      fmt::format("crm_resource --resource {}-clone --meta ", Pacemaker::kVolumeResource);
   node.sh(clone_meta_command + "--set-parameter requires --parameter-value quorum", kCommandTimeout);
-  pacemaker.cleanup_resource(node, Pacemaker::kVolume);
+  pacemaker.cleanup_resource(node, Pacemaker::kVolumeResource);
   wait_for_refusal("requires=quorum");
 
   lab.step("remove the meta attribute requires");
   node.sh(clone_meta_command + "--delete-parameter requires", kCommandTimeout);
-  pacemaker.cleanup_resource(node, Pacemaker::kVolume);
-  pacemaker.wait_started(Pacemaker::kVolume, {1}, PacemakerCase::kTransitionTimeout);
+  pacemaker.cleanup_resource(node, Pacemaker::kVolumeResource);
+  pacemaker.wait_started(Pacemaker::kVolumeResource, {1}, PacemakerCase::kTransitionTimeout);
   EXPECT_TRUE(PacemakerCase::mounted_on(node));
   stack.enter_maintenance_mode();
 }

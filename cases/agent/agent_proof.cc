@@ -18,7 +18,7 @@ LAB_CASE(
   const size_t before = lab.events().position();
   second.expect(kFailed, "start", {}, "called by hand");
   second.expect(kFailed, "start", notify_lists(" ", "node2", " "), "node1 may have the volume");
-  second.expect_nothing_left();
+  second.expect_no_mount_or_heartbeat_region();
   EXPECT_TRUE(lab.events().since(before, line_of(0, "Begin replay journal")).empty());
   first.expect(kDone, "stop");
   second.expect(kDone, "start", notify_lists(" ", "node2", " "));
@@ -30,9 +30,9 @@ LAB_CASE(
         "a start fails while another node has the volume mounted, even if Pacemaker reports the resource as stopped on that node")) {
   Agent first(lab, 1), second(lab, 2);
   first.expect(kDone, "start", notify_lists(" ", "node1", " "));
-  second.report_all_stopped({1, 2});
+  second.fake_volume_stopped_on({1, 2});
   second.expect(kFailed, "start", notify_lists(" ", "node2", " "), "by a second resource");
-  second.expect_nothing_left();
+  second.expect_no_mount_or_heartbeat_region();
 }
 
 LAB_CASE(AgentStack, SnapshotDoesNotTakeTheVolumesPlace, Agents(1, Ready::o2cb), Volumes(2),
@@ -60,8 +60,8 @@ LAB_CASE(
   agent.expect(kInstalled, "start", notify_lists(" ", "node1", " "), "no sbd runs here");
   Sbd::start(agent.node(), "-n renamed");
   agent.expect(kArgs, "start", notify_lists(" ", "node1", " "), "SBD_OPTS=\"-n node1\"");
-  agent.expect_nothing_left();
-  sbd.end();
+  agent.expect_no_mount_or_heartbeat_region();
+  sbd.stop_all_and_reformat_disk();
 }
 
 LAB_CASE(
@@ -76,20 +76,20 @@ LAB_CASE(
     Guards(
         "a stop reports the process and the loop device that keep the volume busy, and removes both if force_unmount is set")) {
   Agent agent(lab, 1);
-  agent.adopt();
+  agent.adopt_existing_mount();
   // The process ignores SIGTERM, as an interactive shell does.
   agent.node().sh(
       "set -e; cd /mnt; truncate -s 1M image; losetup --find /mnt/image; trap '' TERM\n"
       "setsid sleep 3600 </dev/null >/dev/null 2>&1 &");
   agent.expect(kFailed, "stop", {{"CRM_meta_timeout", "3000"}}, "used by /dev/loop0, sleep (pid");
   agent.expect(kDone, "stop", {{"force_unmount", "true"}});
-  agent.expect_nothing_left();
+  agent.expect_no_mount_or_heartbeat_region();
 }
 
 LAB_CASE(AgentStack, MonitorFailsOnceTheDiskHasHungForTooLong, Agents(2, Ready::mounted),
          Guards("a recurring monitor reports a disk that hangs, and fails only after stall_timeout")) {
   Agent agent(lab, 2);
-  agent.adopt();
+  agent.adopt_existing_mount();
   const Settings recurring = {{"CRM_meta_interval", "20000"}, {"stall_timeout", "20"}};
   {
     const Undo hung = lab.fault_disk(agent.node(), disk_hang());
@@ -105,7 +105,7 @@ LAB_CASE(AgentStack, MonitorFailsOnceTheDiskHasHungForTooLong, Agents(2, Ready::
 void expect_stop_fails_and_needs_fencing(Lab& lab, const std::string& text,
                                          const std::function<Undo()>& fault) {
   Agent agent(lab, 2);
-  agent.adopt();
+  agent.adopt_existing_mount();
   const auto writer = lab.append(agent.node(), "/mnt/log2");
   writer->wait_for(10, 60s);
   writer->stop();

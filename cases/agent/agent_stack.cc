@@ -9,46 +9,46 @@ namespace o2lab {
 namespace agent_stack_cases {
 
 /// A working directory for the agent, in which the agent must not create anything.
-constexpr const char* kWorkingDirectory = "/run/elsewhere";
+constexpr const char* kAgentWorkingDirectory = "/run/elsewhere";
 
 std::string list_working_directory(Node& node) {
-  return node.sh(fmt::format("find {} -mindepth 1 | sort", kWorkingDirectory));
+  return node.sh(fmt::format("find {} -mindepth 1 | sort", kAgentWorkingDirectory));
 }
 
 LAB_CASE(
     AgentStack, ClusterIsFoundWhereClustersAre, Agents(1, Ready::o2cb),
     Guards(
         "without a cluster parameter the agent takes the cluster name from configfs, whatever its current directory contains")) {
-  Agent agent(lab, 1, kWorkingDirectory);
-  agent.node().sh(fmt::format("mkdir -p {0}/other/heartbeat {0}/other/node", kWorkingDirectory));
+  Agent agent(lab, 1, kAgentWorkingDirectory);
+  agent.node().sh(fmt::format("mkdir -p {0}/other/heartbeat {0}/other/node", kAgentWorkingDirectory));
   const std::string before = list_working_directory(agent.node());
   agent.expect(kDone, "start", notify_lists(" ", "node1", " "));
   EXPECT_TRUE(agent.mounted());
-  EXPECT_EQ(agent.links(), "node1");
+  EXPECT_EQ(agent.membership_links(), "node1");
   agent.expect(kDone, "monitor");
   agent.expect(kDone, "stop");
-  agent.expect_nothing_left();
+  agent.expect_no_mount_or_heartbeat_region();
   EXPECT_EQ(list_working_directory(agent.node()), before);
 }
 
 LAB_CASE(AgentStack, RegionIsMadeInConfigfsFromAnywhere, Agents(1, Ready::o2cb),
          Guards("the agent creates the heartbeat region in configfs and nothing in its current directory")) {
-  Agent agent(lab, 1, kWorkingDirectory);
-  agent.node().sh(fmt::format("mkdir -p {}", kWorkingDirectory));
+  Agent agent(lab, 1, kAgentWorkingDirectory);
+  agent.node().sh(fmt::format("mkdir -p {}", kAgentWorkingDirectory));
   agent.expect(kDone, "start", notify_lists(" ", "node1", " "));
   EXPECT_EQ(list_working_directory(agent.node()), "");
   EXPECT_EQ(lab.region(agent.node(), lab.o2cb().uuid()).remove(), "EBUSY") << "a mount depends on it";
   agent.expect(kDone, "stop");
-  agent.expect_nothing_left();
+  agent.expect_no_mount_or_heartbeat_region();
 }
 
 LAB_CASE(
     AgentStack, LinksAreMadeInTheRegion, Agents(2, Ready::o2cb),
     Guards(
         "two nodes that start at once each link both nodes in the volume's region, and create no link elsewhere")) {
-  on_each(lab.nodes(), [](Node& node) { node.sh(fmt::format("mkdir -p {}", kWorkingDirectory)); });
+  on_each(lab.nodes(), [](Node& node) { node.sh(fmt::format("mkdir -p {}", kAgentWorkingDirectory)); });
   on_each(lab.nodes(), [&](Node& node) {
-    Agent(lab, node.number(), kWorkingDirectory)
+    Agent(lab, node.number(), kAgentWorkingDirectory)
         .expect(kDone, "start", notify_lists(" ", "node1 node2", " "));
   });
   const std::string region = lab.region(lab.node(1), lab.o2cb().uuid()).dir();
@@ -66,16 +66,16 @@ LAB_CASE(
     Guards(
         "the agent's stop action fails when umount fails because a file is open, and succeeds otherwise")) {
   Agent agent(lab, 1);
-  agent.adopt();
+  agent.adopt_existing_mount();
   {
     const auto user = lab.lock(agent.node(), "/mnt/lock");
     user->wait_granted(60s);
     agent.expect(kFailed, "stop", {{"CRM_meta_timeout", "6000"}}, "busy");
     EXPECT_TRUE(agent.mounted());
   }
-  wait_unused(lab, agent.node());
+  wait_for_workload_exit(lab, agent.node());
   agent.expect(kDone, "stop");
-  agent.expect_nothing_left();
+  agent.expect_no_mount_or_heartbeat_region();
 }
 
 LAB_CASE(
@@ -83,17 +83,17 @@ LAB_CASE(
     Guards(
         "a node whose stop action cannot unmount the volume keeps its region and links, does not fence itself, and keeps working")) {
   Agent agent(lab, 2);
-  agent.adopt();
+  agent.adopt_existing_mount();
   const auto writer = lab.append(agent.node(), "/mnt/log2");
   writer->wait_for(5, 60s);
   const size_t before = lab.events().position();
   agent.expect(kFailed, "stop", {{"CRM_meta_timeout", "6000"}});
-  EXPECT_EQ(agent.links(), "node1 node2");
+  EXPECT_EQ(agent.membership_links(), "node1 node2");
   writer->wait_for(5, 60s);
   writer->stop();
   agent.expect(kDone, "monitor");
   lab.check_appended(lab.node(1), *writer);
-  nobody_misses_anybody(lab, before);
+  expect_all_alive(lab, before);
 }
 
 LAB_CASE(
@@ -101,21 +101,21 @@ LAB_CASE(
     Guards("when node10 stops, the agent removes the link of node10 and not that of node1, and vice versa")) {
   Agent agent(lab, 2);
   lab.add_nodes(agent.node(), 10, 10);
-  agent.report_all_stopped({1, 2, 10});
-  agent.adopt();
+  agent.fake_volume_stopped_on({1, 2, 10});
+  agent.adopt_existing_mount();
   const size_t before = lab.events().position();
   agent.notify("pre", "start", notify_lists("node1 node2", "node10", " "));
-  EXPECT_EQ(agent.links(), "node1 node10 node2");
+  EXPECT_EQ(agent.membership_links(), "node1 node10 node2");
   agent.notify("post", "stop", notify_lists("node1 node2 node10", " ", "node10"));
-  EXPECT_EQ(agent.links(), "node1 node2");
-  nobody_misses_anybody(lab, before);
+  EXPECT_EQ(agent.membership_links(), "node1 node2");
+  expect_all_alive(lab, before);
   agent.notify("pre", "start", notify_lists("node1 node2", "node10", " "));
   Agent first(lab, 1);
-  first.adopt();
+  first.adopt_existing_mount();
   first.expect(kDone, "stop");
-  first.expect_nothing_left();
+  first.expect_no_mount_or_heartbeat_region();
   agent.notify("post", "stop", notify_lists("node1 node2 node10", " ", "node1"));
-  EXPECT_EQ(agent.links(), "node10 node2");
+  EXPECT_EQ(agent.membership_links(), "node10 node2");
 }
 
 LAB_CASE(
@@ -127,7 +127,7 @@ LAB_CASE(
   agent.node().sh("mkdir " + peer);  // The node gets no number and no address.
   const size_t before = lab.events().position();
   agent.expect(kFailed, "start", notify_lists("node3", "node1", " "), "the kernel refuses to link node3");
-  agent.expect_nothing_left();
+  agent.expect_no_mount_or_heartbeat_region();
   EXPECT_TRUE(lab.events().since(before, line_of(1, "ocfs2: Mounting device")).empty());
   agent.node().sh("rmdir " + peer);
   agent.expect(kDone, "start", notify_lists(" ", "node1", " "));
@@ -137,14 +137,14 @@ LAB_CASE(
 LAB_CASE(AgentStack, MonitorChangesNoMember, Agents(2, Ready::mounted),
          Guards("a monitor action, which gets no list of members, leaves all membership links in place")) {
   Agent agent(lab, 2);
-  agent.report_all_stopped({1, 2});
-  agent.adopt();
+  agent.fake_volume_stopped_on({1, 2});
+  agent.adopt_existing_mount();
   const size_t before = lab.events().position();
   for (const char* interval : {"0", "30000"}) {
     agent.expect(kDone, "monitor", {{"CRM_meta_interval", interval}});
-    EXPECT_EQ(agent.links(), "node1 node2");
+    EXPECT_EQ(agent.membership_links(), "node1 node2");
   }
-  nobody_misses_anybody(lab, before);
+  expect_all_alive(lab, before);
 }
 
 LAB_CASE(
@@ -155,7 +155,7 @@ LAB_CASE(
   Settings wrong = notify_lists(" ", "node1", " ");
   wrong["options"] = "nosuchoption";
   agent.expect(kFailed, "start", wrong, "mount of /dev/shared0 on /mnt ended with");
-  agent.expect_nothing_left();
+  agent.expect_no_mount_or_heartbeat_region();
   agent.expect(kNotRunning, "monitor");
   agent.expect(kDone, "stop");
   agent.expect(kDone, "start", notify_lists(" ", "node1", " "));
@@ -175,15 +175,15 @@ LAB_CASE(
   Settings settings = notify_lists(" ", "node1", " ");
   settings["configfs"] = "/run/two";
   agent.expect(kArgs, "start", settings, fmt::format("({}, second)", cluster));
-  agent.expect_nothing_left();
+  agent.expect_no_mount_or_heartbeat_region();
   settings["cluster"] = "third";
   agent.expect(kInstalled, "start", settings, "no cluster third");
-  agent.expect_nothing_left();
+  agent.expect_no_mount_or_heartbeat_region();
   settings["cluster"] = cluster;
   agent.expect(kDone, "start", settings);
-  EXPECT_EQ(agent.links(), "node1");
+  EXPECT_EQ(agent.membership_links(), "node1");
   agent.expect(kDone, "stop", settings);
-  agent.expect_nothing_left();
+  agent.expect_no_mount_or_heartbeat_region();
 }
 
 LAB_CASE(
@@ -191,7 +191,7 @@ LAB_CASE(
     Guards(
         "stop first unmounts everything on top of the volume: nested mounts, bind mounts and loop mounts of its files")) {
   Agent agent(lab, 1);
-  agent.adopt();
+  agent.adopt_existing_mount();
   // mkfs.ocfs2 runs on a loop device, because its asynchronous O_DIRECT reads cause a lockdep report when
   // they go directly to an OCFS2 file.
   agent.node().sh(
@@ -205,7 +205,7 @@ LAB_CASE(
       "mount -t ocfs2 -o loop /mnt/file /run/inner",
       60s);
   agent.expect(kDone, "stop");
-  agent.expect_nothing_left();
+  agent.expect_no_mount_or_heartbeat_region();
   EXPECT_EQ(
       agent.node().sh("awk '$2 ~ \"^/mnt|^/run/(bound|inner)\"' /proc/mounts; losetup --list --noheadings"),
       "");
@@ -216,24 +216,24 @@ LAB_CASE(
     Guards(
         "the only member stops the volume although its device has disappeared, and the next node that starts recovers its slot")) {
   Agent first(lab, 1), second(lab, 2);
-  second.report_all_stopped({1, 2});
-  for (Agent* agent : {&first, &second}) agent->adopt();
+  second.fake_volume_stopped_on({1, 2});
+  for (Agent* agent : {&first, &second}) agent->adopt_existing_mount();
   first.expect(kDone, "stop");
   second.notify("post", "stop", notify_lists("node1 node2", " ", "node1"));
   remove_disk(lab, second.node());
   second.expect(kDone, "monitor");
   second.expect(kDone, "stop");
-  second.expect_nothing_left();
+  second.expect_no_mount_or_heartbeat_region();
   second.expect(kNotRunning, "monitor");
   second.expect(kInstalled, "start", notify_lists(" ", "node2", " "), "is no block device");
   // Node 2 could not release its slot on disk. The audit fence_before_down therefore cannot see that node 2
   // unmounted, and is expected to report an unfenced death.
   lab.expect_audit("fence_before_down", "node1 declared node2 dead");
   const size_t before = lab.events().position();
-  first.report_all_stopped({1, 2});
+  first.fake_volume_stopped_on({1, 2});
   first.expect(kDone, "start", notify_lists(" ", "node1", " "));
   wait_replayed(lab, 2, before, 30s);
-  keep_working(lab, {&lab.node(1)});
+  expect_writable(lab, {&lab.node(1)});
 }
 
 }  // namespace agent_stack_cases

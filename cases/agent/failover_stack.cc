@@ -21,7 +21,7 @@ void expect_live_node_fenced(Lab& lab, int victim, int survivor, const std::func
   const size_t before = lab.events().position();
   auto fence =
       lab.expect_fence(lab.node(victim), Cause::host_power,
-                       between(Corosync::kToken / 2, Pacemaker::fenced_latest(lab.cluster().size())));
+                       between(Corosync::kTokenTimeout / 2, Pacemaker::fenced_latest(lab.cluster().size())));
   const TimePoint begun = Clock::now();
   const Undo held = fault();
   fence.wait();
@@ -35,12 +35,12 @@ LAB_CASE(
     Guards(
         "when a node dies, Pacemaker fences it, then its links are removed, then its journal is replayed, and it can rejoin")) {
   PacemakerStack stack(lab);
-  LockOfTheDying lock(lab, 3, 2);
+  FailoverLock lock(lab, 3, 2);
   const Writers writers(lab, 3, 1);
   const size_t before = lab.events().position();
   const TimePoint killed = lab.kill(lab.node(3));
-  lock.expect_granted(killed,
-                      within(Pacemaker::unlinked_latest(lab.topology().nodes) + PacemakerStack::kRecovery));
+  lock.expect_granted(
+      killed, within(Pacemaker::unlinked_latest(lab.topology().nodes) + PacemakerStack::kMaxRecoveryTime));
   stack.expect_recovered(3, before, killed, writers);
   stack.bring_back(3);
   stack.wait_members({1, 2, 3});
@@ -66,7 +66,7 @@ LAB_CASE(
   EXPECT_TRUE(lab.node(3).running());
   wait_replayed(lab, 3, before, PacemakerStack::kTransitionTimeout);
   stack.wait_members({1, 2});
-  writers.survivor->wait_for(20, PacemakerStack::kRecovery);
+  writers.survivor->wait_for(20, PacemakerStack::kMaxRecoveryTime);
   for (Node* node : lab.nodes({1, 2})) lab.check_appended(*node, *writers.dying);
   stack.configure_rebooted(3);
   stack.wait_members({1, 2, 3});
@@ -134,9 +134,10 @@ LAB_CASE(
   const Writers writers(lab, 3, 1);
   const size_t before = lab.events().position();
   // The resource agent gives up after two thirds of the timeout of its Pacemaker action.
-  auto fence = lab.expect_fence(
-      lab.node(3), Cause::host_power,
-      between(Pacemaker::kNotify / 2, Pacemaker::kNotify + Pacemaker::fenced_latest(lab.cluster().size())));
+  auto fence =
+      lab.expect_fence(lab.node(3), Cause::host_power,
+                       between(Pacemaker::kNotifyTimeout / 2,
+                               Pacemaker::kNotifyTimeout + Pacemaker::fenced_latest(lab.cluster().size())));
   stack.pacemaker().standby(lab.node(3), true);
   const Death death = fence.wait();
   stack.expect_recovered(3, before, death.at, writers);
@@ -154,7 +155,7 @@ LAB_CASE(
   const auto wait_second_volume_members = [&](const NodeSet& members) {
     lab.o2cb().wait_domain(lab.nodes(members), members, Deadline::in(PacemakerStack::kTransitionTimeout), 1);
     stack.pacemaker().wait_started(kSecond, members, PacemakerStack::kTransitionTimeout);
-    wait_links(lab, members, PacemakerStack::kTransitionTimeout, 1);
+    wait_for_membership_links(lab, members, PacemakerStack::kTransitionTimeout, 1);
   };
   wait_second_volume_members({1, 2, 3});
   const Writers writers(lab, 3, 1);
@@ -163,7 +164,7 @@ LAB_CASE(
   const size_t before = lab.events().position();
   const TimePoint killed = lab.kill(lab.node(3));
   stack.expect_recovered(3, before, killed, writers);
-  wait_replayed_on_both(lab, 3, before, PacemakerStack::kTransitionTimeout);
+  wait_for_replay_on_both_volumes(lab, 3, before, PacemakerStack::kTransitionTimeout);
   wait_second_volume_members({1, 2});
   for (Node* node : lab.survivors()) lab.check_appended(*node, *dying);
   EXPECT_EQ(lab.events().since(before, is_power_reply(3, "ok")).size(), 1U);
@@ -185,7 +186,7 @@ void run_monitor_action(Lab& lab, Node& node) {
       fmt::format(
           "OCF_RESKEY_device={} OCF_RESKEY_directory={} OCF_RESKEY_fstype=ocfs2 OCF_RESKEY_cluster={} OCF_RESKEY_CRM_meta_interval=30000 /usr/lib/ocf/resource.d/o2lab/o2member monitor",
           o2cb_script::device(0), o2cb_script::mount_point(0), lab.topology().cluster),
-      Pacemaker::kNotify);
+      Pacemaker::kNotifyTimeout);
 }
 
 LAB_CASE(
@@ -193,9 +194,9 @@ LAB_CASE(
     Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
     Guards(
         "when two nodes try to fence each other, the one whose request is delayed is fenced, and no link is removed before that")) {
-  PacemakerStack stack(lab,
-                       stack_config::power_switch(2, fmt::format("node1:{}s;node2:0s", kHeadStart / 1s)));
-  two_fence_each_other(
+  PacemakerStack stack(
+      lab, stack_config::power_switch(2, fmt::format("node1:{}s;node2:0s", kLosingFenceRequestDelay / 1s)));
+  run_two_node_fence_race(
       lab,
       [&](size_t) {
         lab.wait_until("the fence request of node 2 to be delayed", PacemakerStack::kTransitionTimeout, [&] {
@@ -203,12 +204,12 @@ LAB_CASE(
               lab.node(2)
                   .run("grep -q \"Delaying 'off' action targeting node1\" /var/log/pacemaker/pacemaker.log")
                   .ok();
-          return Seen{is_delayed, "its log does not show a delay"};
+          return PredicateResult{is_delayed, "its log does not show a delay"};
         });
         lab.step("run the monitor action before node 2 is fenced");
         run_monitor_action(lab, lab.node(1));
       },
-      {PacemakerStack::kTransitionTimeout, Pacemaker::kFencing},
+      {PacemakerStack::kTransitionTimeout, Pacemaker::kFenceTimeout},
       [&](size_t since, TimePoint fencing_enabled_at, const Writers& writers) {
         stack.expect_recovered(2, since, fencing_enabled_at, writers);
       });
@@ -262,13 +263,14 @@ LAB_CASE(
         const bool failed =
             std::any_of(view.failures.begin(), view.failures.end(),
                         [](const std::string& one) { return one.starts_with("node3 volume_start"); });
-        return Seen{failed, fmt::format("{}", fmt::join(view.failures, "; "))};
+        return PredicateResult{failed, fmt::format("{}", fmt::join(view.failures, "; "))};
       });
   stack.wait_members({1, 2});
   lab.wait_until("node 3 to have no mount and no region", PacemakerStack::kTransitionTimeout, [&] {
     const std::string region = lab.region(third, lab.o2cb().uuid()).remove();
     const bool mounted = PacemakerStack::mounted_on(third);
-    return Seen{region == "ENOENT" && !mounted, fmt::format("region: {}, mounted: {}", region, mounted)};
+    return PredicateResult{region == "ENOENT" && !mounted,
+                           fmt::format("region: {}, mounted: {}", region, mounted)};
   });
   EXPECT_EQ(lab.o2cb().domain_nodes(lab.node(1)), (NodeSet{1, 2}));
   lab.step("clear the failure of node 3");
@@ -315,8 +317,8 @@ LAB_CASE(FailoverStack, DownWithoutAFenceIsFound, OnTopology("stack-three-node")
   const size_t before = lab.events().position();
   lab.kill(lab.node(3));
   remove_links_of(lab, 3);
-  wait_replayed(lab, 3, before, PacemakerStack::kRecovery);
-  lab.o2cb().wait_domain(lab.nodes({1, 2}), {1, 2}, Deadline::in(PacemakerStack::kRecovery));
+  wait_replayed(lab, 3, before, PacemakerStack::kMaxRecoveryTime);
+  lab.o2cb().wait_domain(lab.nodes({1, 2}), {1, 2}, Deadline::in(PacemakerStack::kMaxRecoveryTime));
   for (Node* node : lab.survivors()) lab.check_appended(*node, *dying);
 }
 
@@ -366,7 +368,7 @@ LAB_CASE(
   writer->wait_for(5, 120s);
   const size_t before = lab.events().position();
   const auto maintenance = [&](const std::string& change) {
-    lab.node(1).sh("crm_attribute --node node3 --name maintenance " + change, Pacemaker::kNotify);
+    lab.node(1).sh("crm_attribute --node node3 --name maintenance " + change, Pacemaker::kNotifyTimeout);
   };
   lab.step("put node 3 into maintenance and stop its Pacemaker");
   maintenance("--update true");
@@ -374,15 +376,16 @@ LAB_CASE(
   stack.pacemaker().wait_view(
       "node 3 to be offline and clean", PacemakerStack::kTransitionTimeout, [](const PacemakerView& view) {
         const auto node = view.nodes.find(3);
-        return Seen{node != view.nodes.end() && !node->second.online && !node->second.unclean, "it is not"};
+        return PredicateResult{node != view.nodes.end() && !node->second.online && !node->second.unclean,
+                               "it is not"};
       });
   lab.step("run monitor on nodes 1 and 2");
   for (Node* node : lab.nodes({1, 2})) run_monitor_action(lab, *node);
-  wait_links(lab, {1, 2, 3}, 10s);
+  wait_for_membership_links(lab, {1, 2, 3}, 10s);
   writer->wait_for(5, 120s);
   lab.step("start Pacemaker on node 3 again");
   stack.pacemaker().start({&third});
-  stack.pacemaker().wait_online({1, 2, 3}, Pacemaker::kFormed);
+  stack.pacemaker().wait_online({1, 2, 3}, Pacemaker::kAllOnlineTimeout);
   maintenance("--delete");
   stack.wait_members({1, 2, 3});
   writer->stop();

@@ -29,7 +29,8 @@ class SingleMountCluster {
     stack.pacemaker().wait_view(
         "node 3 to be offline and clean", PacemakerStack::kTransitionTimeout, [](const PacemakerView& view) {
           const auto node = view.nodes.find(3);
-          return Seen{node != view.nodes.end() && !node->second.online && !node->second.unclean, "it is not"};
+          return PredicateResult{node != view.nodes.end() && !node->second.online && !node->second.unclean,
+                                 "it is not"};
         });
   }
 
@@ -42,7 +43,7 @@ class SingleMountCluster {
     stack.pacemaker().wait_view(
         "the start on node 1 to end", PacemakerStack::kTransitionTimeout, [&](const PacemakerView& view) {
           failures = fmt::format("{}", fmt::join(view.failures, "; "));
-          return Seen{!failures.empty() || PacemakerStack::mounted_on(lab_.node(1)), "it has not"};
+          return PredicateResult{!failures.empty() || PacemakerStack::mounted_on(lab_.node(1)), "it has not"};
         });
     ASSERT_FALSE(PacemakerStack::mounted_on(lab_.node(1))) << "node 1 has mounted over node 3";
     EXPECT_NE(failures.find("node3 may have the volume: " + reason), std::string::npos) << failures;
@@ -54,7 +55,7 @@ class SingleMountCluster {
   void expect_start_after(const std::string& command) {
     lab_.step(command);
     auto fence = lab_.expect_fence(lab_.node(3), Cause::host_power, within(Pacemaker::fenced_latest(3)));
-    lab_.node(1).sh(command, Pacemaker::kNotify);
+    lab_.node(1).sh(command, Pacemaker::kNotifyTimeout);
     fence.wait();
     stack.pacemaker().cleanup_resource(lab_.node(1), PacemakerStack::kVolume);
     stack.wait_members({1});
@@ -76,13 +77,13 @@ LAB_CASE(
         "neither Pacemaker nor crm_resource --force-start mounts the volume until its last user is fenced, even if that node is in maintenance and crm_resource --refresh has deleted its history")) {
   SingleMountCluster cluster(lab);
   lab.step("put node 3 into maintenance, stop its Pacemaker, and delete its history");
-  lab.node(1).sh("crm_attribute --node node3 --name maintenance --update true", Pacemaker::kNotify);
+  lab.node(1).sh("crm_attribute --node node3 --name maintenance --update true", Pacemaker::kNotifyTimeout);
   cluster.stack.pacemaker().stop(lab.node(3));
   cluster.wait_offline();
-  lab.node(1).sh("crm_resource --refresh --resource volume --node node3", Pacemaker::kNotify);
+  lab.node(1).sh("crm_resource --refresh --resource volume --node node3", Pacemaker::kNotifyTimeout);
   ASSERT_NO_FATAL_FAILURE(cluster.expect_start_refused("its Pacemaker was stopped"));
   const CommandResult forced =
-      lab.node(2).run("crm_resource --resource volume --force-start 2>&1", Pacemaker::kNotify);
+      lab.node(2).run("crm_resource --resource volume --force-start 2>&1", Pacemaker::kNotifyTimeout);
   EXPECT_NE(forced.out.find("called by hand"), std::string::npos) << forced.out;
   cluster.expect_start_after("stonith_admin --fence node3");
 }
@@ -93,14 +94,14 @@ LAB_CASE(
     Guards(
         "with the no-quorum-policy that o2member check recommends, an isolated node keeps the volume mounted, and no other node mounts it while stonith-enabled is false")) {
   SingleMountCluster cluster(lab);
-  const std::string output = lab.node(3).run("o2member check --nodes own", Pacemaker::kNotify).out;
+  const std::string output = lab.node(3).run("o2member check --nodes own", Pacemaker::kNotifyTimeout).out;
   EXPECT_NE(output.find("no-quorum-policy --update freeze"), std::string::npos) << output;
   cluster.stack.pacemaker().set_property("no-quorum-policy", "freeze");
   cluster.stack.pacemaker().set_property("stonith-enabled", "false");
   lab.wait_until("node 3 to know of it", PacemakerStack::kTransitionTimeout, [&] {
     const std::string value =
-        lab.node(3).sh("crm_attribute --name stonith-enabled --query --quiet", Pacemaker::kNotify);
-    return Seen{value.starts_with("false"), value};
+        lab.node(3).sh("crm_attribute --name stonith-enabled --query --quiet", Pacemaker::kNotifyTimeout);
+    return PredicateResult{value.starts_with("false"), value};
   });
   const Undo cut = lab.cut({3}, {1, 2});
   cluster.wait_offline();
@@ -115,7 +116,7 @@ LAB_CASE(
         "with the settings that o2member check recommends, all nodes survive a network outage of two minutes with open files, and then continue to write")) {
   PacemakerStack stack(lab);
   if (lab.node(1)
-          .run("o2member check --nodes own", Pacemaker::kNotify)
+          .run("o2member check --nodes own", Pacemaker::kNotifyTimeout)
           .out.find("no-quorum-policy --update freeze") != std::string::npos)
     stack.pacemaker().set_property("no-quorum-policy", "freeze");
   const auto writers = write_on_each(lab, 5);
@@ -124,9 +125,9 @@ LAB_CASE(
     const Undo off = lab.cut({1, 2, 3}, {1, 2, 3});
     lab.let_pass("the network is down", 120s);
   }
-  stack.pacemaker().wait_online({1, 2, 3}, Pacemaker::kFormed);
+  stack.pacemaker().wait_online({1, 2, 3}, Pacemaker::kAllOnlineTimeout);
   // TCP has backed off during the outage, so the next retransmission can take long.
-  keep_working(lab, lab.nodes(), 0, PacemakerStack::kTransitionTimeout);
+  expect_writable(lab, lab.nodes(), 0, PacemakerStack::kTransitionTimeout);
   stack.wait_members({1, 2, 3});
   for (const auto& [node, writer] : writers) writer->stop();
   expect_nobody_fenced(lab, before);
@@ -144,14 +145,14 @@ LAB_CASE(
   stack.pacemaker().wait_view(
       "the starts to end", PacemakerStack::kTransitionTimeout, [](const PacemakerView& view) {
         const auto started = view.started.find(PacemakerStack::kVolume);
-        return Seen{
+        return PredicateResult{
             view.failures.size() > 1 || (started != view.started.end() && started->second == NodeSet{1, 2}),
             fmt::format("{} have failed", view.failures.size())};
       });
   for (const std::string& failure : stack.pacemaker().view().failures)
     ASSERT_TRUE(failure.starts_with("node3 volume_start")) << failure;
-  wait_links(lab, {1, 2}, PacemakerStack::kTransitionTimeout);
-  keep_working(lab, lab.nodes({1, 2}));
+  wait_for_membership_links(lab, {1, 2}, PacemakerStack::kTransitionTimeout);
+  expect_writable(lab, lab.nodes({1, 2}));
   stack.enter_maintenance_mode();
 }
 
@@ -163,27 +164,28 @@ LAB_CASE(
   PacemakerStack stack(lab);
   const Writers writers(lab, 3, 1);
   stack.pacemaker().set_property("maintenance-mode", "true");
-  lab.node(1).sh("crm_resource --wait", Pacemaker::kNotify);
+  lab.node(1).sh("crm_resource --wait", Pacemaker::kNotifyTimeout);
   // crm_standby keeps node 3 in standby across a reboot, whereas Pacemaker::standby() lasts only until the
   // node reboots.
-  lab.node(1).sh("crm_standby --node node3 --update on", Pacemaker::kNotify);
+  lab.node(1).sh("crm_standby --node node3 --update on", Pacemaker::kNotifyTimeout);
   const size_t before = lab.events().position();
   auto fence = lab.expect_fence(lab.node(3), Cause::host_power, within(Pacemaker::fenced_latest(3)));
-  lab.node(1).sh("stonith_admin --fence node3", Pacemaker::kNotify);
+  lab.node(1).sh("stonith_admin --fence node3", Pacemaker::kNotifyTimeout);
   fence.wait();
   stack.bring_back(3);
-  ASSERT_EQ(links_on(lab, lab.node(1)), links_to({1, 2, 3})) << "nobody was to notice so far";
+  ASSERT_EQ(membership_links_on(lab, lab.node(1)), format_membership_links({1, 2, 3}))
+      << "nobody was to notice so far";
   lab.step("end the maintenance");
   stack.pacemaker().set_property("maintenance-mode", "false");
-  wait_replayed(lab, 3, before, 2 * kMonitorInterval + Pacemaker::kNotify);
+  wait_replayed(lab, 3, before, 2 * kMonitorInterval + Pacemaker::kNotifyTimeout);
   stack.wait_members({1, 2});
   lab.check_appended(lab.node(1), *writers.dying);
   stack.enter_maintenance_mode();
 }
 
 /// Expects Pacemaker to fence node 3 within `window` after the fault, and to log `reason`.
-void expect_fenced_for(Lab& lab, const std::string& reason, Window window,
-                       const std::function<Undo(const Writers&)>& fault) {
+void expect_fenced_with_reason(Lab& lab, const std::string& reason, Window window,
+                               const std::function<Undo(const Writers&)>& fault) {
   PacemakerStack stack(lab);
   const Writers writers(lab, 3, 1);
   const size_t before = lab.events().position();
@@ -200,15 +202,16 @@ LAB_CASE(
     UserMode(), Part("10"), Nightly(),
     Guards(
         "a node whose kernel has removed the volume's disk is fenced after the next monitor, and recovered")) {
-  expect_fenced_for(lab, "is gone: this node has to be fenced",
-                    within(kMonitorInterval + Pacemaker::fenced_latest(3)), [&](const Writers& writers) {
-                      writers.dying->stop();
-                      // Reading the file on node 2 takes its cluster lock, which forces node 3 to checkpoint
-                      // its journal.
-                      lab.check_appended(lab.node(2), *writers.dying);
-                      remove_disk(lab, lab.node(3));
-                      return Undo(nullptr);
-                    });
+  expect_fenced_with_reason(lab, "is gone: this node has to be fenced",
+                            within(kMonitorInterval + Pacemaker::fenced_latest(3)),
+                            [&](const Writers& writers) {
+                              writers.dying->stop();
+                              // Reading the file on node 2 takes its cluster lock, which forces node 3 to
+                              // checkpoint its journal.
+                              lab.check_appended(lab.node(2), *writers.dying);
+                              remove_disk(lab, lab.node(3));
+                              return Undo(nullptr);
+                            });
 }
 
 LAB_CASE(
@@ -216,7 +219,7 @@ LAB_CASE(
     Until(Ready::managed), UserMode(), Part("10"), Nightly(),
     Guards(
         "a node whose OCFS2 connections are reset and refused while corosync still communicates is fenced after the stall timeout, and recovered")) {
-  expect_fenced_for(
+  expect_fenced_with_reason(
       lab, "node1, node2 is broken",
       between(kStallTimeout, kStallTimeout + 2 * kMonitorInterval + Pacemaker::fenced_latest(3)),
       [&](const Writers&) {

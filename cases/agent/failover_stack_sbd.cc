@@ -11,8 +11,8 @@ namespace failover_stack_sbd_cases {
 
 /// Pacemaker with the cloned volume resource and sbd fencing. One writer runs on the node that will be
 /// fenced, and one on a node that survives.
-struct SbdStack {
-  SbdStack(Lab& lab, int victim, int survivor)
+struct PacemakerClusterWithSbd {
+  PacemakerClusterWithSbd(Lab& lab, int victim, int survivor)
       : sbd(lab),
         stack(lab, stack_config::poison_pills(lab.cluster().size(), Sbd::kDevice)),
         writers(lab, victim, survivor) {}
@@ -26,7 +26,7 @@ LAB_CASE(
     Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
     Guards(
         "a node that is cut off from both others is reset by an sbd poison pill, and recovered only after sbd's message timeout")) {
-  SbdStack setup(lab, 3, 1);
+  PacemakerClusterWithSbd setup(lab, 3, 1);
   const size_t before = lab.events().position();
   auto fence = lab.expect_fence(lab.node(3), Cause::poison_pill,
                                 within(Pacemaker::fenced_latest(lab.cluster().size())));
@@ -35,7 +35,7 @@ LAB_CASE(
   fence.wait();
   setup.stack.expect_recovered(3, before, begun, setup.writers);
   setup.stack.enter_maintenance_mode();
-  setup.sbd.end();
+  setup.sbd.stop_all_and_reformat_disk();
 }
 
 LAB_CASE(
@@ -43,12 +43,12 @@ LAB_CASE(
     Volumes(2), Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
     Guards(
         "a dead node, which cannot react to an sbd poison pill, is recovered only after sbd's message timeout")) {
-  SbdStack setup(lab, 3, 1);
+  PacemakerClusterWithSbd setup(lab, 3, 1);
   const size_t before = lab.events().position();
   const TimePoint killed = lab.kill(lab.node(3));
   setup.stack.expect_recovered(3, before, killed, setup.writers);
   setup.stack.enter_maintenance_mode();
-  setup.sbd.end();
+  setup.sbd.stop_all_and_reformat_disk();
 }
 
 }  // namespace failover_stack_sbd_cases

@@ -13,7 +13,7 @@ namespace failover_watch_cases {
 /// corosync or `o2member watch`, and longer than corosync needs to detect a node that dies meanwhile. The
 /// total stays below 120 s, after which the kernel would report the tasks that wait for the dead node as
 /// hung.
-constexpr MemberWatch::Patience kRestartTimeouts{.lost = 45s};
+constexpr MemberWatch::Timeouts kRestartTimeouts{.lost = 45s};
 
 LAB_CASE(
     FailoverWatch, KilledIsFencedThenUnlinkedThenReplayed, OnTopology("stack-three-node"), Until(Ready::o2cb),
@@ -21,12 +21,12 @@ LAB_CASE(
     Guards(
         "when a node dies, o2member watch fences it, then its links are removed, then its journal is replayed, and it can rejoin")) {
   WatchedCluster cluster(lab);
-  LockOfTheDying lock(lab, 3, 2);
+  FailoverLock lock(lab, 3, 2);
   const Writers writers(lab, 3, 1);
   const size_t before = lab.events().position();
   const TimePoint killed = lab.kill(lab.node(3));
   lock.expect_granted(killed, between(cluster.watch().fenced_earliest(),
-                                      cluster.watch().unlinked_latest() + WatchedCluster::kRecovery));
+                                      cluster.watch().unlinked_latest() + WatchedCluster::kMaxRecoveryTime));
   cluster.expect_recovered(3, before, killed, writers);
   cluster.expect_fence_requester(before, 1, 3);
   cluster.bring_back(3);
@@ -37,20 +37,21 @@ LAB_CASE(
 
 /// Kills node 3 while the power switch cannot fence it (state `supply`), and expects `o2member watch` to
 /// delay the recovery until fencing works. Exactly the nodes `requesters` must request the fence.
-void watch_waits_for_fencing(Lab& lab, HostPower::Supply supply, const NodeSet& requesters,
-                             const std::function<void(size_t)>& wait_attempts) {
+void expect_watch_daemon_waits_for_fencing(Lab& lab, HostPower::Supply supply, const NodeSet& requesters,
+                                           const std::function<void(size_t)>& wait_attempts) {
   WatchedCluster cluster(lab);
-  expect_recovery_waits_for_fencing(
-      lab, supply, wait_attempts, [&](size_t since, TimePoint fencing_enabled_at, const Writers& writers) {
-        cluster.expect_recovered(3, since, fencing_enabled_at, writers, within(MemberWatch::kFencing));
-        cluster.expect_fence_requesters(since, requesters, 3);
-      });
+  expect_recovery_waits_for_fencing(lab, supply, wait_attempts,
+                                    [&](size_t since, TimePoint fencing_enabled_at, const Writers& writers) {
+                                      cluster.expect_recovered(3, since, fencing_enabled_at, writers,
+                                                               within(MemberWatch::kMaxFenceDuration));
+                                      cluster.expect_fence_requesters(since, requesters, 3);
+                                    });
 }
 
 /// Returns the maximum time from a fault to the first fence request.
 Duration max_time_to_fence_request(const Lab& lab) {
-  return Corosync::detected_latest(lab.topology().nodes) + MemberWatch::Patience().lost +
-         MemberWatch::kFencing;
+  return Corosync::detected_latest(lab.topology().nodes) + MemberWatch::Timeouts().lost +
+         MemberWatch::kMaxFenceDuration;
 }
 
 LAB_CASE(
@@ -58,7 +59,7 @@ LAB_CASE(
     UserMode(), Part("10"), Nightly(),
     Guards(
         "while the fencing command fails, o2member watch keeps the dead node's links and retries, and after the third failure a second node tries as well")) {
-  watch_waits_for_fencing(lab, HostPower::Supply::refuses, {1, 2}, [&](size_t since) {
+  expect_watch_daemon_waits_for_fencing(lab, HostPower::Supply::refuses, {1, 2}, [&](size_t since) {
     wait_three_failed_fences(lab, since, max_time_to_fence_request(lab));
     const auto by_second = [](const Event& event) {
       return is_fence_request(event) && event.fields.value("by", 0) == 2;
@@ -77,7 +78,7 @@ LAB_CASE(
     Guards(
         "while the fencing command is running, o2member watch keeps the dead node's links and does not run the command again")) {
   const size_t before = lab.events().position();
-  watch_waits_for_fencing(lab, HostPower::Supply::holds, {1}, [&](size_t after) {
+  expect_watch_daemon_waits_for_fencing(lab, HostPower::Supply::holds, {1}, [&](size_t after) {
     lab.wait_event("the watch to request the fence of node 3", after, max_time_to_fence_request(lab),
                    is_fence_request);
     lab.let_pass("no second request before the first is answered", 10s);
@@ -101,9 +102,9 @@ LAB_CASE(
   lab.wait_event("node 2 to request the fence of node 1", before, max_time_to_fence_request(lab),
                  is_fence_request);
   cluster.watch().corosync().wait_members({&lab.node(1)}, {1});
-  lab.let_pass("node 1 must request no fence without quorum", MemberWatch::Patience().lost + 10s);
+  lab.let_pass("node 1 must request no fence without quorum", MemberWatch::Timeouts().lost + 10s);
   cluster.expect_fence_requester(before, 2, 1);
-  const Window latest = within(MemberWatch::kFencing);
+  const Window latest = within(MemberWatch::kMaxFenceDuration);
   auto fence = lab.expect_fence(lab.node(1), Cause::host_power, latest);
   const TimePoint fencing_enabled_at = Clock::now();
   power.set(HostPower::Supply::works);
@@ -117,17 +118,19 @@ LAB_CASE(
     Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
     Guards(
         "when two nodes try to fence each other, the one whose request is delayed is fenced, and no link is removed before that")) {
-  WatchedCluster cluster(lab, {}, {{1, 2}},
-                         [&](MemberWatch& watch) { watch.delay_fencing(lab.node(2), kHeadStart); });
-  two_fence_each_other(
+  WatchedCluster cluster(lab, {}, {{1, 2}}, [&](MemberWatch& watch) {
+    watch.delay_fencing(lab.node(2), kLosingFenceRequestDelay);
+  });
+  run_two_node_fence_race(
       lab,
       [&](size_t since) {
         lab.wait_event("the fence request of node 2 to be delayed", since, max_time_to_fence_request(lab),
-                       line_of(2, MemberWatch::kDelayed));
+                       line_of(2, MemberWatch::kFenceDelayedMessage));
       },
-      {max_time_to_fence_request(lab), MemberWatch::kFencing},
+      {max_time_to_fence_request(lab), MemberWatch::kMaxFenceDuration},
       [&](size_t since, TimePoint fencing_enabled_at, const Writers& writers) {
-        cluster.expect_recovered(2, since, fencing_enabled_at, writers, within(MemberWatch::kFencing));
+        cluster.expect_recovered(2, since, fencing_enabled_at, writers,
+                                 within(MemberWatch::kMaxFenceDuration));
       });
 }
 
@@ -138,7 +141,7 @@ LAB_CASE(
         "when two of five nodes die at once, one o2member watch fences each once, and no acknowledged write is lost")) {
   WatchedCluster cluster(lab);
   const size_t before = lab.events().position();
-  const Duration latest = cluster.watch().unlinked_latest() + WatchedCluster::kRecovery;
+  const Duration latest = cluster.watch().unlinked_latest() + WatchedCluster::kMaxRecoveryTime;
   two_of_five_die(lab, latest, latest, [] {});
   cluster.wait_members({1, 2, 3});
   NodeSet fenced;
@@ -165,11 +168,11 @@ LAB_CASE(
   EXPECT_EQ(lab.region(third, lab.o2cb().uuid()).remove(), "ENOENT");
   cluster.wait_members({1, 2});
   cluster.watch().corosync().stop(third);
-  lab.let_pass("time for a fence of the missing node", MemberWatch::Patience().lost + 10s);
+  lab.let_pass("time for a fence of the missing node", MemberWatch::Timeouts().lost + 10s);
   expect_nobody_fenced(lab, before);
   lab.step("node 3 comes back");
   cluster.watch().start({&third});
-  wait_links(lab, {1, 2, 3}, cluster.watch().unlinked_latest());
+  wait_for_membership_links(lab, {1, 2, 3}, cluster.watch().unlinked_latest());
   lab.o2cb().mount(third);
   cluster.wait_members({1, 2, 3});
   writer->wait_for(5, 120s);
@@ -192,7 +195,7 @@ LAB_CASE(
   watch.corosync().start_again(lab.node(1));
   watch.corosync().wait_members(lab.nodes(), {1, 2, 3});
   watch.wait_watching(lab.node(1), 2);
-  nobody_misses_anybody(lab, before);
+  expect_all_alive(lab, before);
   lab.step("node 3 dies");
   const TimePoint killed = lab.kill(lab.node(3));
   cluster.expect_recovered(3, before, killed, writers);
@@ -213,7 +216,7 @@ LAB_CASE(
   watch.kill(lab.node(1));
   const TimePoint killed = lab.kill(lab.node(3));
   watch.corosync().wait_members(lab.nodes({1, 2}), {1, 2});
-  EXPECT_EQ(links_on(lab, lab.node(1)), "node1 node2 node3");
+  EXPECT_EQ(membership_links_on(lab, lab.node(1)), "node1 node2 node3");
   lab.step("restart the watch on node 1");
   watch.start_again(lab.node(1));
   watch.wait_watching(lab.node(1), 2);
@@ -247,12 +250,12 @@ LAB_CASE(
     cluster.expect_fence_requester(before, 1, 3);
   }
   watch.wait_watching(lab.node(1), 2, 2);
-  EXPECT_EQ(links_on(lab, lab.node(1), 1), "node1");
+  EXPECT_EQ(membership_links_on(lab, lab.node(1), 1), "node1");
 }
 
 /// Expects `expected` down events for node `dead` over all volumes. None may precede `fenced_at`, the time at
 /// which the fence was confirmed.
-void expect_downs_after(Lab& lab, int dead, size_t since, TimePoint fenced_at, size_t expected) {
+void expect_down_events_after_fence(Lab& lab, int dead, size_t since, TimePoint fenced_at, size_t expected) {
   // Trace events arrive on a separate channel. This dummy call returns once the trace has caught up with it.
   for (Node* node : lab.survivors()) EXPECT_EQ(lab.calls(*node).write("/dev/null", "."), "ok");
   const auto downs = lab.events().since(since, [dead](const Event& event) {
@@ -285,14 +288,14 @@ LAB_CASE(
   const size_t before = lab.events().position();
   const TimePoint killed = lab.kill(lab.node(2));
   cluster.expect_recovered(2, before, killed, writers);
-  wait_replayed_on_both(lab, 2, before, WatchedCluster::kRecovery);
-  survivor->wait_for(20, WatchedCluster::kRecovery);
+  wait_for_replay_on_both_volumes(lab, 2, before, WatchedCluster::kMaxRecoveryTime);
+  survivor->wait_for(20, WatchedCluster::kMaxRecoveryTime);
   lab.check_appended(lab.node(1), *dying);
   cluster.expect_fence_requester(before, 1, 2);
   // The three down events come from nodes 1 and 3 for the first volume, and from node 1 for the second.
   const auto confirmations = lab.events().since(before, is_power_reply(2, "ok"));
   ASSERT_FALSE(confirmations.empty());
-  expect_downs_after(lab, 2, before, confirmations.front().at, 3);
+  expect_down_events_after_fence(lab, 2, before, confirmations.front().at, 3);
   EXPECT_EQ(lab.events().since(before, is_fence_request).size(), 1U) << "one fence must do for both volumes";
   expect_no_second_region_on_node3();
 }

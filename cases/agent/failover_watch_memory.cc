@@ -7,7 +7,7 @@
 namespace o2lab {
 namespace failover_watch_memory_cases {
 
-constexpr int kFreeMib = 16;
+constexpr int kMemoryLeftFreeMib = 16;
 
 LAB_CASE(
     FailoverWatch, MemoryThatIsShortKeepsNobodyWaiting, OnTopology("stack-three-node"), Until(Ready::o2cb),
@@ -20,7 +20,7 @@ LAB_CASE(
   // `o2member watch` needs corosync, which does not protect itself from the OOM killer.
   first.sh("echo -1000 >/proc/$(pidof corosync)/oom_score_adj");
   const size_t before = lab.events().position();
-  const Undo taken = lab.take_memory(first, kFreeMib);
+  const Undo taken = lab.take_memory(first, kMemoryLeftFreeMib);
   lab.wait_event("the OOM killer on node 1", before, 60s, line_of(1, "Out of memory"));
   const TimePoint killed = lab.kill(lab.node(3));
   cluster.expect_recovered(3, before, killed, writers);

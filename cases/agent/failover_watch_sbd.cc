@@ -11,11 +11,13 @@ namespace failover_watch_sbd_cases {
 
 /// Runs sbd and `o2member watch`, which fences through sbd because it has no fencing command. Writers run on
 /// node 1, and on node 3, which the cases isolate.
-struct SbdCluster {
-  explicit SbdCluster(Lab& lab)
+struct WatchedClusterWithSbd {
+  explicit WatchedClusterWithSbd(Lab& lab)
       : sbd(lab),
         cluster(lab, {}, {{1, 2, 3}},
-                [](MemberWatch& watch) { watch.set_fencing("", Sbd::kMessageWait + MemberWatch::kFencing); }),
+                [](MemberWatch& watch) {
+                  watch.set_fencing("", Sbd::kMessageWait + MemberWatch::kMaxFenceDuration);
+                }),
         writers(lab, 3, 1) {}
   Window fence_window() {
     return between(cluster.watch().fenced_earliest(), cluster.watch().fenced_latest());
@@ -30,14 +32,14 @@ LAB_CASE(
     Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
     Guards(
         "without a fencing command, o2member watch resets a cut-off node by an sbd poison pill before its links are removed")) {
-  SbdCluster setup(lab);
+  WatchedClusterWithSbd setup(lab);
   const size_t before = lab.events().position();
   auto fence = lab.expect_fence(lab.node(3), Cause::poison_pill, setup.fence_window());
   const TimePoint begun = Clock::now();
   const Undo cut = lab.cut({3}, {1, 2});
   fence.wait();
   setup.cluster.expect_recovered(3, before, begun, setup.writers, {});
-  setup.sbd.end();
+  setup.sbd.stop_all_and_reformat_disk();
 }
 
 LAB_CASE(
@@ -45,12 +47,13 @@ LAB_CASE(
     Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
     Guards(
         "a node stays a member while its sbd poison pill cannot be written, even if sbd reports it as delivered")) {
-  SbdCluster setup(lab);
+  WatchedClusterWithSbd setup(lab);
   MemberWatch& watch = setup.cluster.watch();
   Undo unwritable = lab.fault_disk(lab.nodes({1, 2}), disk_eio().writes().of_volume(1));
   const Undo cut = lab.cut({3}, {1, 2});
-  watch.wait_said(lab.node(1), "fencing of node number 3 failed", 1, watch.fenced_latest());
-  for (Node* node : lab.nodes({1, 2})) EXPECT_EQ(links_on(lab, *node), links_to({1, 2, 3})) << node->name();
+  watch.wait_logged(lab.node(1), "fencing of node number 3 failed", 1, watch.fenced_latest());
+  for (Node* node : lab.nodes({1, 2}))
+    EXPECT_EQ(membership_links_on(lab, *node), format_membership_links({1, 2, 3})) << node->name();
   EXPECT_TRUE(lab.node(3).running());
   lab.step("the disk of sbd is writable again");
   const size_t before = lab.events().position();
@@ -59,7 +62,7 @@ LAB_CASE(
   unwritable.now();
   fence.wait();
   setup.cluster.expect_recovered(3, before, writable_at, setup.writers, {});
-  setup.sbd.end();
+  setup.sbd.stop_all_and_reformat_disk();
 }
 
 LAB_CASE(
@@ -73,7 +76,7 @@ LAB_CASE(
   const CommandResult result = lab.node(1).run("O2MEMBER_FENCE_TIMEOUT=50000 o2member sbd node2", 120s);
   EXPECT_EQ(result.exit_status, 1);
   EXPECT_NE(result.err.find("still in corosync"), std::string::npos) << result.err;
-  sbd.end();
+  sbd.stop_all_and_reformat_disk();
 }
 
 }  // namespace failover_watch_sbd_cases

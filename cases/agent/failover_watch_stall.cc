@@ -8,19 +8,20 @@
 namespace o2lab {
 namespace failover_watch_stall_cases {
 
-constexpr MemberWatch::Patience kTimeouts{.stall = 20s};
+constexpr MemberWatch::Timeouts kTimeouts{.stall = 20s};
 /// The maximum time until `o2member watch` reacts to a stalled node: its stall timeout, plus its polling
 /// interval and a margin for a busy host.
-constexpr Duration kMaxStall = kTimeouts.stall + 45s;
+constexpr Duration kMaxTimeToResolveStall = kTimeouts.stall + 45s;
 
 /// Expects node 3 to log `text` about the fault, to reset itself, and to be recovered.
 void expect_node_resets_itself(Lab& lab, const std::string& text, const std::function<Undo()>& fault) {
   WatchedCluster cluster(lab, kTimeouts);
   const Writers writers(lab, 3, 1);
   const size_t before = lab.events().position();
-  auto reset = lab.expect_fence(lab.node(3), Cause::own_link, between(kTimeouts.stall / 2, kMaxStall));
+  auto reset =
+      lab.expect_fence(lab.node(3), Cause::own_link, between(kTimeouts.stall / 2, kMaxTimeToResolveStall));
   const Undo held = fault();
-  cluster.watch().wait_said(lab.node(3), text, 1, kMaxStall);
+  cluster.watch().wait_logged(lab.node(3), text, 1, kMaxTimeToResolveStall);
   cluster.expect_recovered(3, before, reset.wait().at, writers);
 }
 
@@ -41,9 +42,9 @@ LAB_CASE(
     EXPECT_TRUE(ready.ok() && ready.out.find("mount (on /mnt, used by o2work") != std::string::npos)
         << ready.out;
     Undo cut = lab.degrade_both_ways({3}, {1, 2}, {.drop = true, .match = LinkPolicy::Match::tcp_port});
-    lab.wait_until("o2member check to name node 3", kMaxStall, [&] {
+    lab.wait_until("o2member check to name node 3", kMaxTimeToResolveStall, [&] {
       const std::string output = check().out;
-      return Seen{output.find("no working connection to node3:") != std::string::npos, output};
+      return PredicateResult{output.find("no working connection to node3:") != std::string::npos, output};
     });
     return cut;
   });
@@ -67,7 +68,7 @@ LAB_CASE(
   WatchedCluster cluster(lab, kTimeouts);
   const Writers writers(lab, 1, 2);
   const size_t before = lab.events().position();
-  const Window fenced = between(kTimeouts.stall / 2, kMaxStall + MemberWatch::kFencing);
+  const Window fenced = between(kTimeouts.stall / 2, kMaxTimeToResolveStall + MemberWatch::kMaxFenceDuration);
   auto fence = lab.expect_fence(lab.node(1), Cause::host_power, fenced);
   const TimePoint stopped = Clock::now();
   lab.node(1).sh("kill -STOP $(cat /run/o2member.pid)");
@@ -94,7 +95,7 @@ LAB_CASE(
   lab.let_pass("wait until the timeout for node 3 would have expired", kLostTimeout);
   expect_nobody_fenced(lab, before);
   // TCP has backed off during the outage, so the next retransmission can take long.
-  keep_working(lab, lab.nodes(), 0, 300s);
+  expect_writable(lab, lab.nodes(), 0, 300s);
 }
 
 LAB_CASE(
@@ -114,7 +115,7 @@ LAB_CASE(
     if (node.number() > 1) watch.start_again(node);
     node.sh("until " + mount + "; do sleep 2; done", 60s);
   });
-  lab.o2cb().wait_domain(lab.nodes(), {1, 2, 3}, Deadline::in(WatchedCluster::kRecovery));
+  lab.o2cb().wait_domain(lab.nodes(), {1, 2, 3}, Deadline::in(WatchedCluster::kMaxRecoveryTime));
 }
 
 }  // namespace failover_watch_stall_cases

@@ -10,26 +10,27 @@ namespace o2lab {
 namespace failover_watch_systemd_cases {
 
 /// The timeout before a lost node is fenced. It is long enough for systemd to restart `o2member watch`.
-constexpr MemberWatch::Patience kTimeouts{.lost = 20s};
+constexpr MemberWatch::Timeouts kTimeouts{.lost = 20s};
 constexpr Duration kBootTimeout = 120s;
 
 /// Replaces init by systemd on a node that runs neither corosync nor `o2member watch`. systemd then starts
 /// both as services and mounts the volume from fstab.
 void boot_systemd(Lab& lab, Node& node, const MemberWatch& watch) {
-  using stack_config::into;
+  using stack_config::write_file_command;
   const std::string target = "[Unit]\nRequires=basic.target\nWants=o2member-watch.service remote-fs.target";
   // systemd waits only for devices that udev knows, and udev does not know the lab's device names.
   const std::string volume = fmt::format(
       "echo \"$(readlink -f {}) {} ocfs2 _netdev,nofail,x-systemd.after=o2member-watch.service 0 0\"",
       o2cb_script::device(0), o2cb_script::mount_point(0));
-  node.sh("set -e\n" + into("/etc/default/o2member-watch", "OPTIONS=" + watch.options(node)) + volume +
-          " >/etc/fstab\n" + into("/etc/systemd/system/default.target", target) +
+  node.sh("set -e\n" + write_file_command("/etc/default/o2member-watch", "OPTIONS=" + watch.options(node)) +
+          volume + " >/etc/fstab\n" + write_file_command("/etc/systemd/system/default.target", target) +
           // Without a machine ID systemd asks questions on the console.
-          into("/etc/machine-id", std::string(32, '1')) + "kill -HUP 1");
+          write_file_command("/etc/machine-id", std::string(32, '1')) + "kill -HUP 1");
   std::string state;
   lab.wait_until("systemd to start all services on " + node.name(), kBootTimeout, [&] {
     state = node.run("systemctl is-system-running", 30s).out;
-    return Seen{state == "running\n" || state == "degraded\n", state + node.run("systemctl list-jobs").out};
+    return PredicateResult{state == "running\n" || state == "degraded\n",
+                           state + node.run("systemctl list-jobs").out};
   });
   if (state != "running\n")
     fail(ErrorKind::check, "{}: systemd is degraded: {}", node.name(),
@@ -57,7 +58,7 @@ LAB_CASE(
   lab.signal(third, "o2member", "KILL");
   lab.wait_until("systemd to restart the watch", kTimeouts.lost, [&] {
     const std::string seen = third.run("systemctl show -p NRestarts -p ActiveState o2member-watch").out;
-    return Seen{seen == "NRestarts=1\nActiveState=active\n", seen};
+    return PredicateResult{seen == "NRestarts=1\nActiveState=active\n", seen};
   });
   lab.let_pass("time for a fence of the missing node", kTimeouts.lost + 10s);
   writer->wait_for(10, 120s);

@@ -18,7 +18,7 @@ LAB_CASE(FencingStack, PoisonPillResetsExactlyThatNode, OnTopology("stack-three-
   sbd.poison(lab.node(1), lab.node(2));
   EXPECT_FALSE(lab.node(2).running()) << "node 2 still runs after sbd's message timeout";
   fence.wait();
-  sbd.end();
+  sbd.stop_all_and_reformat_disk();
 }
 
 LAB_CASE(
@@ -30,8 +30,8 @@ LAB_CASE(
                                 between(Sbd::kWatchdog / 2, Sbd::kWatchdog + kCommandTimeout));
   lab.signal(lab.node(2), "sbd", "STOP");
   const TimePoint stopped = Clock::now();
-  lab.interval("sbd stopped to watchdog", fence.wait().at - stopped, within(Sbd::kWatchdogLatest));
-  sbd.end();
+  lab.interval("sbd stopped to watchdog", fence.wait().at - stopped, within(Sbd::kMaxTimeToWatchdogReset));
+  sbd.stop_all_and_reformat_disk();
 }
 
 LAB_CASE(
@@ -44,7 +44,7 @@ LAB_CASE(
       lab.expect_fence(lab.node(2), Cause::watchdog, within(Sbd::kMessageWait)).or_by(Cause::guest_reboot);
   const Undo hung = lab.hang_disk(lab.node(2), 1);
   fence.wait();
-  sbd.end();
+  sbd.stop_all_and_reformat_disk();
 }
 
 LAB_CASE(

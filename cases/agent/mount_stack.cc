@@ -11,19 +11,19 @@ namespace o2lab {
 namespace mount_stack_cases {
 
 /// The timeout for mount and umount. Their helper programs give up after 600 s.
-constexpr Duration kHelperTimeout = 660s;
+constexpr Duration kMountHelperTimeout = 660s;
 
-constexpr const char* kMount = "mount -v -t o2member /dev/shared0 /mnt";
+constexpr const char* kManagedMountCommand = "mount -v -t o2member /dev/shared0 /mnt";
 
 /// Pacemaker, set up so that the resources that `mount -t o2member` creates have timeouts long enough for a
 /// busy host.
-class Manager : public PacemakerCase {
+class PacemakerMountFixture : public PacemakerCase {
  public:
-  explicit Manager(Lab& lab) : PacemakerCase(lab), begun_(lab.events().position()) {
+  explicit PacemakerMountFixture(Lab& lab) : PacemakerCase(lab), begun_(lab.events().position()) {
     on_each(lab.nodes(), [](Node& node) {
       node.sh(fmt::format(
           "mkdir -p /mnt /etc/o2member && sed 's/timeout=\"[0-9]*s\"/timeout=\"{}s\"/' /usr/share/o2member/volume.xml > /etc/o2member/volume.xml",
-          Pacemaker::kNotify / 1s));
+          Pacemaker::kNotifyTimeout / 1s));
     });
   }
   /// clone() and member() return the IDs of the Pacemaker clone that `mount -t o2member` creates, and of the
@@ -53,7 +53,7 @@ class Manager : public PacemakerCase {
   }
   /// Expects mount(8) or umount(8) to fail with exit status 32 and one line that contains `text`.
   void expect_refused(Node& node, const std::string& command, const std::string& text) {
-    const CommandResult result = node.run(command, kHelperTimeout);
+    const CommandResult result = node.run(command, kMountHelperTimeout);
     EXPECT_EQ(result.exit_status, 32) << command;
     EXPECT_NE(result.err.find(text), std::string::npos) << command << ": " << result.err;
     EXPECT_EQ(std::count(result.err.begin(), result.err.end(), '\n'), 1) << command << ": " << result.err;
@@ -69,7 +69,7 @@ LAB_CASE(
     Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
     Guards(
         "mount -t o2member fails when Pacemaker does not run, and names the command that works without it")) {
-  const CommandResult result = lab.node(1).run("mkdir -p /mnt && " + std::string(kMount), 60s);
+  const CommandResult result = lab.node(1).run("mkdir -p /mnt && " + std::string(kManagedMountCommand), 60s);
   EXPECT_EQ(result.exit_status, 32);
   EXPECT_NE(result.err.find("does not run here; mount -t ocfs2"), std::string::npos) << result.err;
 }
@@ -79,9 +79,9 @@ LAB_CASE(
     UserMode(), Part("10"), Nightly(),
     Guards(
         "mount -t o2member on two nodes creates one Pacemaker resource that runs on exactly these nodes, and umount affects one node only")) {
-  Manager manager(lab);
+  PacemakerMountFixture manager(lab);
   lab.step("mount on nodes 1 and 2 at once");
-  on_each(lab.nodes({1, 2}), [](Node& node) { node.sh(kMount, kHelperTimeout); });
+  on_each(lab.nodes({1, 2}), [](Node& node) { node.sh(kManagedMountCommand, kMountHelperTimeout); });
   manager.wait_members({1, 2});
   EXPECT_EQ(manager.resource_count(), 1);
   const auto writer = lab.append(lab.node(1), "/mnt/log1");
@@ -98,16 +98,16 @@ LAB_CASE(
                          " on /mnt, not on /mnt2");
 
   lab.step("umount on node 2");
-  wait_unused(lab, lab.node(2));
-  lab.node(2).sh("umount -v /mnt", kHelperTimeout);
-  EXPECT_FALSE(Manager::mounted_on(lab.node(2)));
+  wait_for_workload_exit(lab, lab.node(2));
+  lab.node(2).sh("umount -v /mnt", kMountHelperTimeout);
+  EXPECT_FALSE(PacemakerMountFixture::mounted_on(lab.node(2)));
   EXPECT_EQ(lab.region(lab.node(2), lab.o2cb().uuid()).remove(), "ENOENT")
       << "umount returned before the resource was stopped";
   manager.wait_members({1});
   writer->wait_for(5, 120s);
 
   lab.step("mount on node 3");
-  lab.node(3).sh(kMount, kHelperTimeout);
+  lab.node(3).sh(kManagedMountCommand, kMountHelperTimeout);
   manager.wait_members({1, 3});
   EXPECT_EQ(manager.resource_count(), 1);
   writer->wait_for(5, 120s);
@@ -122,11 +122,11 @@ LAB_CASE(
     UserMode(), Part("10"), Nightly(),
     Guards(
         "umount refuses while a resource or another mount needs the volume, and umount -f stops these too, on that node only")) {
-  Manager manager(lab);
+  PacemakerMountFixture manager(lab);
   const std::string clone = manager.clone();
   Node& first = lab.node(1);
   Node& second = lab.node(2);
-  first.sh(kMount, kHelperTimeout);
+  first.sh(kManagedMountCommand, kMountHelperTimeout);
   manager.wait_members({1});
 
   lab.step("a mount that fails on node 2");
@@ -135,7 +135,7 @@ LAB_CASE(
   manager.expect_refused(second, "mount -t o2member /dev/shared0 /mnt", "it is planted");
   second.sh("umount /sbin/mount.ocfs2");
   manager.wait_members({1});
-  second.sh(kMount, kHelperTimeout);
+  second.sh(kManagedMountCommand, kMountHelperTimeout);
   manager.wait_members({1, 2});
 
   lab.step("a resource on node 2 that needs the volume");
@@ -147,14 +147,14 @@ LAB_CASE(
   constrain(
       fmt::format(R"(<rsc_colocation id="user-with" rsc="user" with-rsc="{}" score="INFINITY"/>)", clone));
   constrain(R"(<rsc_location id="user-where" rsc="user" node="node2" score="INFINITY"/>)");
-  manager.pacemaker().wait_started("user", {2}, Manager::kTransitionTimeout);
+  manager.pacemaker().wait_started("user", {2}, PacemakerMountFixture::kTransitionTimeout);
   manager.expect_refused(second, "umount /mnt", "needed here by user");
   second.sh("mkdir -p /mnt/top && mount -t tmpfs top /mnt/top");
   manager.expect_refused(second, "umount /mnt", "mounted at /mnt/top");
   manager.wait_members({1, 2});
-  second.sh("umount -f /mnt", kHelperTimeout);
+  second.sh("umount -f /mnt", kMountHelperTimeout);
   manager.wait_members({1});
-  manager.pacemaker().wait_started("user", {1}, Manager::kTransitionTimeout);
+  manager.pacemaker().wait_started("user", {1}, PacemakerMountFixture::kTransitionTimeout);
 
   manager.expect_nobody_fenced();
   manager.enter_maintenance_mode();
@@ -165,18 +165,18 @@ LAB_CASE(
     UserMode(), Part("10"), Nightly(),
     Guards(
         "after umount -i, which bypasses Pacemaker, the next monitor fails and Pacemaker mounts the volume again without fencing")) {
-  Manager manager(lab);
+  PacemakerMountFixture manager(lab);
   Node& second = lab.node(2);
-  on_each(lab.nodes({1, 2}), [](Node& node) { node.sh(kMount, kHelperTimeout); });
+  on_each(lab.nodes({1, 2}), [](Node& node) { node.sh(kManagedMountCommand, kMountHelperTimeout); });
   manager.wait_members({1, 2});
   const auto writer = lab.append(lab.node(1), "/mnt/log1");
   writer->wait_for(5, 120s);
   const size_t before = lab.events().position();
   lab.step("umount -i on node 2");
-  second.sh("umount -i /mnt", kHelperTimeout);
-  lab.wait_event("node 2 to unmount", before, Manager::kTransitionTimeout,
+  second.sh("umount -i /mnt", kMountHelperTimeout);
+  lab.wait_event("node 2 to unmount", before, PacemakerMountFixture::kTransitionTimeout,
                  line_of(2, "ocfs2: Unmounting device"));
-  lab.wait_event("node 2 to mount again", before, Manager::kTransitionTimeout,
+  lab.wait_event("node 2 to mount again", before, PacemakerMountFixture::kTransitionTimeout,
                  line_of(2, "ocfs2: Mounting device"));
   manager.wait_members({1, 2});
   const std::vector<std::string> failures = manager.pacemaker().view().failures;
@@ -190,8 +190,8 @@ LAB_CASE(
   manager.expect_nobody_fenced();
 
   lab.step("umount through Pacemaker on node 2");
-  wait_unused(lab, second);
-  second.sh("umount /mnt", kHelperTimeout);
+  wait_for_workload_exit(lab, second);
+  second.sh("umount /mnt", kMountHelperTimeout);
   manager.wait_members({1});
   manager.expect_nobody_fenced();
   manager.enter_maintenance_mode();

@@ -10,7 +10,7 @@ namespace dlm_controld_cases {
 
 /// Waits until Pacemaker has no pending actions. The status of a resource is not enough, because Pacemaker
 /// stops reporting a resource as started as soon as its stop action begins.
-void wait_idle(Lab& lab) {
+void wait_until_pacemaker_idle(Lab& lab) {
   lab.node(1).sh("crm_resource --wait", PacemakerCase::kTransitionTimeout);
 }
 
@@ -21,7 +21,7 @@ LAB_CASE(
   PacemakerCase managed(lab);
   DlmVictim victim(lab);
   {
-    auto fence = expect_end_of_cut_off(lab, lab.node(3));
+    auto fence = expect_isolated_node_fenced(lab, lab.node(3));
     const Undo cut = lab.cut({3}, {1, 2});
     fence.wait();
   }
@@ -29,7 +29,7 @@ LAB_CASE(
   lab.step("restart node 3");
   lab.restart(lab.node(3));
   managed.pacemaker().wait_started("volume0", {1, 2, 3}, PacemakerCase::kTransitionTimeout);
-  keep_working(lab);
+  expect_writable(lab);
   managed.enter_maintenance_mode();
 }
 
@@ -38,10 +38,10 @@ LAB_CASE(Controld, StandbyLeavesInOrder, OnStack("controld"), Nightly(),
   PacemakerCase managed(lab);
   const size_t before = lab.events().position();
   managed.pacemaker().standby(lab.node(3), true);
-  wait_idle(lab);
+  wait_until_pacemaker_idle(lab);
   lab.stack().wait_members(lab.nodes({1, 2}), {1, 2}, Deadline::in(30s));
   EXPECT_FALSE(lab.node(3).run("pidof dlm_controld").ok());
-  keep_working(lab, lab.nodes({1, 2}));
+  expect_writable(lab, lab.nodes({1, 2}));
   expect_nobody_fenced(lab, before);
   managed.enter_maintenance_mode();
 }
@@ -55,12 +55,12 @@ LAB_CASE(
   lab.step("give the second disk to sbd");
   lab.node(1).sh(
       "crm_resource --resource volume1-clone --meta --set-parameter target-role --parameter-value Stopped",
-      Corosync::kCommand);
-  wait_idle(lab);
+      Corosync::kCommandTimeout);
+  wait_until_pacemaker_idle(lab);
   Sbd sbd(lab);
   managed.pacemaker().add_resource(stack_config::poison_pills(lab.cluster().size(), Sbd::kDevice));
-  lab.node(1).sh("cibadmin --delete --xml-text '<primitive id=\"power\"/>'", Corosync::kCommand);
-  wait_idle(lab);
+  lab.node(1).sh("cibadmin --delete --xml-text '<primitive id=\"power\"/>'", Corosync::kCommandTimeout);
+  wait_until_pacemaker_idle(lab);
   DlmVictim victim(lab);
   auto fence = lab.expect_fence(lab.node(3), Cause::poison_pill, within(lab.stack().bounds().dead_latest));
   const Undo cut = lab.cut({3}, {1, 2});
@@ -68,7 +68,7 @@ LAB_CASE(
   victim.expect_recovered({1, 2}, recovery_latest(lab));
   expect_nobody_fenced(lab, victim.since());
   managed.enter_maintenance_mode();
-  sbd.end();
+  sbd.stop_all_and_reformat_disk();
 }
 
 }  // namespace dlm_controld_cases

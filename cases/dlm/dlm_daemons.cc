@@ -6,7 +6,7 @@
 namespace o2lab {
 namespace dlm_daemons_cases {
 
-void expect_fenced_after_killing(Lab& lab, const std::string& daemon) {
+void expect_fenced_after_daemon_is_killed(Lab& lab, const std::string& daemon) {
   DlmVictim victim(lab);
   auto fence = lab.expect_fence(lab.node(3), Cause::host_power, within(lab.stack().bounds().dead_latest));
   lab.signal(lab.node(3), daemon, "KILL");
@@ -17,12 +17,12 @@ void expect_fenced_after_killing(Lab& lab, const std::string& daemon) {
 LAB_CASE(
     Dlm, NodeWithoutDlmControldIsFenced, OnStack("dlm"), Nightly(),
     Guards("a node whose dlm_controld is killed is fenced and recovered, and loses no acknowledged write")) {
-  expect_fenced_after_killing(lab, "dlm_controld");
+  expect_fenced_after_daemon_is_killed(lab, "dlm_controld");
 }
 
 LAB_CASE(Dlm, NodeWithoutCorosyncIsFenced, OnStack("dlm"), Nightly(),
          Guards("a node whose corosync is killed is fenced and recovered, and loses no acknowledged write")) {
-  expect_fenced_after_killing(lab, "corosync");
+  expect_fenced_after_daemon_is_killed(lab, "corosync");
 }
 
 LAB_CASE(
@@ -33,13 +33,13 @@ LAB_CASE(
   lab.stack().umount(lab.node(2));
   lab.stack().wait_members(lab.nodes({1, 3}), {1, 3}, Deadline::in(30s));
   lab.signal(lab.node(3), "dlm_controld", "STOP");
-  keep_working(lab, lab.nodes({1, 3}));
+  expect_writable(lab, lab.nodes({1, 3}));
   const auto mount = lab.stack().begin_mount(lab.node(2));
-  lab.let_pass("time for a fence", time_for_any_decision(lab));
+  lab.let_pass("time for a fence", time_to_detect_and_fence(lab));
   EXPECT_TRUE(mount->running()) << "node 2 has joined without a word of node 3";
   lab.signal(lab.node(3), "dlm_controld", "CONT");
   mount->wait(Deadline::in(60s)).check();
-  keep_working(lab, lab.nodes({2}));
+  expect_writable(lab, lab.nodes({2}));
   expect_nobody_fenced(lab, before);
 }
 

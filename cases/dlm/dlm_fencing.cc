@@ -35,7 +35,7 @@ LAB_CASE(
   lab.stack().configure({&lab.node(3)});
   victim.expect_recovered({1, 2}, recovery_latest(lab));
   lab.stack().mount(lab.node(3));
-  keep_working(lab);
+  expect_writable(lab);
 }
 
 LAB_CASE(
@@ -43,7 +43,7 @@ LAB_CASE(
     Guards(
         "a node that is frozen for longer than corosync's token timeout is powered off, and only then recovered")) {
   DlmVictim victim(lab);
-  auto fence = expect_end_of_cut_off(lab, lab.node(3));
+  auto fence = expect_isolated_node_fenced(lab, lab.node(3));
   const Undo paused = lab.pause(lab.node(3));
   fence.wait();
   victim.expect_recovered({1, 2}, recovery_latest(lab));
@@ -83,7 +83,7 @@ LAB_CASE(
   }
   for (const int dead : {replaying, 5}) wait_replayed(lab, dead, before, recovery_latest(lab) + 30s);
   for (const auto& [node, writer] : writers) lab.check_appended(*lab.survivors().front(), *writer);
-  keep_working(lab);
+  expect_writable(lab);
 }
 
 LAB_CASE(
@@ -135,13 +135,15 @@ LAB_CASE(Dlm, FenceAgentThatLiesIsNamed, OnStack("dlm"), WithoutUmount(), Nightl
   lab.node(3).sh("dd if=/dev/zero of=/mnt/file bs=64k count=1 conv=fsync status=none");
   const auto writes = lab.node(3).start(
       "while dd if=/dev/zero of=/mnt/file bs=4k count=1 conv=notrunc oflag=direct status=none; do echo written; sleep 1; done");
-  lab.wait_until("node 3 to write", 30s, [&] { return Seen{writes->lines().size() >= 2, "it has not"}; });
+  lab.wait_until("node 3 to write", 30s, [&] {
+    return PredicateResult{writes->lines().size() >= 2, "it has not"};
+  });
   const size_t before = lab.events().position();
   const Undo cut = lab.cut({3}, {1, 2});
   wait_dropped(lab, 0, 3, before, recovery_latest(lab));
   const size_t so_far = writes->lines().size();
   lab.wait_until("node 3 to write on", 30s, [&] {
-    return Seen{writes->lines().size() >= so_far + 2, "it has not"};
+    return PredicateResult{writes->lines().size() >= so_far + 2, "it has not"};
   });
 }
 
@@ -160,12 +162,12 @@ void expect_split_without_quorum_is_safe(Lab& lab, const std::function<Undo()>& 
     // which nodes are evicted.
     lab.cluster().host_power().set(Supply::holds);
   }
-  lab.let_pass("the nodes reconnect", time_for_any_decision(lab));
+  lab.let_pass("the nodes reconnect", time_to_detect_and_fence(lab));
   victim.expect_nothing_recovered();
   lab.step("restart all nodes");
   lab.kill(lab.nodes());
   lab.cluster().host_power().set(Supply::works);
-  wait_switch_idle(lab, victim.since());
+  wait_until_power_switch_idle(lab, victim.since());
   lab.cluster().boot(lab.nodes());
   lab.stack().configure(lab.nodes());
   for (Node* node : lab.nodes()) lab.stack().mount(*node);

@@ -30,13 +30,13 @@ LAB_CASE(
 }
 
 /// Writes the cluster stack that node 1 currently runs into the superblock.
-void update_cluster_stack(Lab& lab) {
+void write_cluster_stack_to_superblock(Lab& lab) {
   lab.node(1).sh("echo y | tunefs.ocfs2 --update-cluster-stack /dev/shared0", 120s);
 }
 
 /// Makes every node append a line to one file, and adds these lines to `lines`. Every node must then read
 /// `lines` from the file.
-void write_and_read(Lab& lab, const std::string& stack, std::string& lines) {
+void append_and_verify_on_each_node(Lab& lab, const std::string& stack, std::string& lines) {
   for (Node* node : lab.nodes()) {
     EXPECT_NE(node->sh("grep ' /mnt ' /proc/mounts; cat /sys/fs/ocfs2/cluster_stack").find(stack),
               std::string::npos);
@@ -52,7 +52,7 @@ LAB_CASE(
     Guards(
         "a volume keeps its data when it moves from pcmk to o2cb in user mode and back, and cannot be mounted with a stack that its superblock does not name")) {
   std::string lines;
-  write_and_read(lab, "pcmk", lines);
+  append_and_verify_on_each_node(lab, "pcmk", lines);
   umount_everywhere(lab);
   const std::string uuid = lab.node(1).sh("tunefs.ocfs2 -Q %U /dev/shared0");
   Topology user_mode = lab.topology();
@@ -64,9 +64,9 @@ LAB_CASE(
                 o2cb_script::make_region(user_mode, uuid, 3, node.number()),
             60s);
   });
-  update_cluster_stack(lab);
+  write_cluster_stack_to_superblock(lab);
   for (Node* node : lab.nodes()) lab.stack().mount(*node);
-  write_and_read(lab, "o2cb", lines);
+  append_and_verify_on_each_node(lab, "o2cb", lines);
   umount_everywhere(lab);
 
   lab.step("move the volume back to pcmk");
@@ -77,9 +77,9 @@ LAB_CASE(
   EXPECT_FALSE(lab.node(2).run(lab.stack().mount_script(0), 60s).ok())
       << "a volume of o2cb is mounted on pcmk";
   lab.node(2).sh("echo pcmk >/sys/fs/ocfs2/cluster_stack");
-  update_cluster_stack(lab);
+  write_cluster_stack_to_superblock(lab);
   for (Node* node : lab.nodes()) lab.stack().mount(*node);
-  write_and_read(lab, "pcmk", lines);
+  append_and_verify_on_each_node(lab, "pcmk", lines);
 }
 
 }  // namespace dlm_volumes_cases

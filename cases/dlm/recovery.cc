@@ -11,15 +11,15 @@ namespace recovery_cases {
 
 /// A file that node `deleted_by` deletes while the nodes `open_on` have it open. Its space must be freed
 /// after the last close.
-class DeletedFile {
+class DeletedOpenFile {
  public:
-  DeletedFile(Lab& lab, const std::string& file, const NodeSet& open_on, int deleted_by) : lab_(lab) {
+  DeletedOpenFile(Lab& lab, const std::string& file, const NodeSet& open_on, int deleted_by) : lab_(lab) {
     lab.node(deleted_by).sh(fmt::format("dd if=/dev/zero of={} bs=1M count=4 conv=fsync status=none", file));
     for (const int node : open_on) {
       RemoteProcess& opener =
           *(openers_[node] = lab.node(node).start(fmt::format("exec 9<{} && echo open && read end", file)));
       lab.wait_until(fmt::format("{} to be open on node {}", file, node), 30s, [&] {
-        return Seen{!opener.lines().empty(), "it is not"};
+        return PredicateResult{!opener.lines().empty(), "it is not"};
       });
     }
     lab.node(deleted_by).sh(fmt::format("rm {} && sync", file));
@@ -41,8 +41,8 @@ class DeletedFile {
 
 /// Kills node 3 while a deleted file is open, and waits for the recovery. The audit after the case reports
 /// space that was not freed.
-void kill_with_deleted_file(Lab& lab, const NodeSet& open_on, int deleted_by) {
-  DeletedFile file(lab, "/mnt/deleted", open_on, deleted_by);
+void kill_node_while_deleted_file_is_open(Lab& lab, const NodeSet& open_on, int deleted_by) {
+  DeletedOpenFile file(lab, "/mnt/deleted", open_on, deleted_by);
   const size_t before = lab.events().position();
   lab.kill(lab.node(3));
   wait_replayed(lab, 3, before, recovery_latest(lab) + 30s);
@@ -51,32 +51,32 @@ void kill_with_deleted_file(Lab& lab, const NodeSet& open_on, int deleted_by) {
 
 LAB_CASE(Recovery, FileDeletedAndOpenOnTheDeadNode, OnFileSystem("ocfs2"),
          Guards("the space of a file that a dead node had deleted but still held open is freed")) {
-  kill_with_deleted_file(lab, {3}, 3);
+  kill_node_while_deleted_file_is_open(lab, {3}, 3);
 }
 
 LAB_CASE(
     Recovery, FileDeletedOnTheDeadNodeAndOpenOnAnother, OnFileSystem("ocfs2"), Nightly(),
     Guards(
         "the space of a file deleted by a dead node is freed once the survivor that has it open closes it")) {
-  kill_with_deleted_file(lab, {1}, 3);
+  kill_node_while_deleted_file_is_open(lab, {1}, 3);
 }
 
 LAB_CASE(Recovery, FileOpenOnTheDeadNodeAndDeletedOnAnother, OnFileSystem("ocfs2"), Nightly(),
          Guards("the space of a file that a survivor deleted, and only the dead node had open, is freed")) {
-  kill_with_deleted_file(lab, {3}, 1);
+  kill_node_while_deleted_file_is_open(lab, {3}, 1);
 }
 
 LAB_CASE(
     Recovery, DeletedFileOpenOnTheDeadNodeAndOnAnother, OnFileSystem("ocfs2"),
     Guards(
         "the space of a deleted file, open on a dead node and on a survivor, is freed once the survivor closes it")) {
-  kill_with_deleted_file(lab, {1, 3}, 3);
+  kill_node_while_deleted_file_is_open(lab, {1, 3}, 3);
 }
 
 LAB_CASE(
     Recovery, DeletedFilesOfADeadNodeWhoseRecoveryDies, OnStack("o2cb"), Nightly(),
     Guards("the space of deleted files is freed when the node that recovers their dead owner dies as well")) {
-  std::vector<DeletedFile> files;
+  std::vector<DeletedOpenFile> files;
   for (const int node : {1, 2, 3})
     files.emplace_back(lab, fmt::format("/mnt/deleted{}", node), NodeSet{node}, node);
   HeldReplay replay(lab);
@@ -84,7 +84,7 @@ LAB_CASE(
   lab.kill(replay.replaying_node());
   replay.release_writes(replay.other_survivor());
   replay.expect_other_recovers_both();
-  for (DeletedFile& file : files) file.close();
+  for (DeletedOpenFile& file : files) file.close();
 }
 
 // This case can also pass on a kernel that has the bug, if o2dlm's recovery thread happens to poll soon after
@@ -115,13 +115,13 @@ LAB_CASE(
         node.start("exec 9>/mnt/lock; flock 9 && flock -u 9 && echo had it && read go && flock 9"));
   for (const auto& process : processes)
     lab.wait_until("both processes to have held the lock", 30s, [&] {
-      return Seen{!process->lines().empty(), "one still waits"};
+      return PredicateResult{!process->lines().empty(), "one still waits"};
     });
   const Undo paused = lab.pause(lab.node(1));
   for (const auto& process : processes) process->write("\n");
   lab.wait_until("both processes to request the lock again", 10s, [&] {
     const std::string seen = node.sh("cat /proc/[0-9]*/stack | grep -c dlmconvert_remote || true");
-    return Seen{seen == "2\n", seen};
+    return PredicateResult{seen == "2\n", seen};
   });
   lab.kill(lab.node(1));
   for (const auto& process : processes) process->wait(Deadline::in(recovery_latest(lab) + 30s)).check();
@@ -145,7 +145,7 @@ LAB_CASE(
   HeldReplay replay(lab);
   const bool has_heartbeat = lab.has_disk_heartbeat();
   if (has_heartbeat) lab.wait_heartbeat_write(replay.replaying_node());
-  const Duration pause = has_heartbeat ? longest_unmissed_pause(lab) : lab.stack().bounds().harmless_pause;
+  const Duration pause = has_heartbeat ? max_undetected_pause(lab) : lab.stack().bounds().harmless_pause;
   const size_t before = lab.events().position();
   const TimePoint since = Clock::now();
   {
@@ -159,7 +159,7 @@ LAB_CASE(
         << "the replaying node was not frozen";
   }
   replay.expect_replay_completes();
-  nobody_misses(lab, {1, 2}, before);
+  expect_not_declared_dead(lab, {1, 2}, before);
 }
 
 LAB_CASE(
@@ -189,7 +189,7 @@ LAB_CASE(
   const auto leaving = lab.node(1).start("umount -i /mnt");
   lab.wait_until("node 1 to migrate the lock", 180s, [&] {
     const CommandResult seen = migrating();
-    return Seen{seen.ok() || !leaving->running(), seen.out};
+    return PredicateResult{seen.ok() || !leaving->running(), seen.out};
   });
   const Undo cut = lab.cut({1}, {2, 3});  // stops the migration halfway
   ASSERT_TRUE(migrating().ok()) << "too late: the lock has been migrated";

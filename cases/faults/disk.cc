@@ -22,7 +22,7 @@ LAB_CASE(
   // The comparison has a margin of 1 s, because the acknowledgement of a write from before the disk fault may
   // reach the host after the fault began.
   EXPECT_GT(writer->last_ack(), hung_at + 1s) << "data hung as well";
-  keep_working(lab);
+  expect_writable(lab);
   lab.check_appended(lab.node(1), *writer);
 }
 
@@ -42,12 +42,13 @@ LAB_CASE(
   lab.step("data I/O of node 2 works again");
   writer->wait_for(10, 30s);
   writer->stop();
-  nobody_misses_anybody(lab, before);
+  expect_all_alive(lab, before);
   EXPECT_GE(writer->longest_stall(since), hang_for - 1s) << "the writer did not stall";
   EXPECT_EQ(count_slow_heartbeats(lab, lab.node(2), since, hang_for / 2), 0) << "heartbeat hung as well";
-  EXPECT_TRUE(lab.events()
-                  .since(before, [](const Event& event) { return event.is(event_type::kDiskPathFull); })
-                  .empty());
+  EXPECT_TRUE(
+      lab.events()
+          .since(before, [](const Event& event) { return event.is(event_type::kDiskRequestQueueFull); })
+          .empty());
   lab.check_appended(lab.node(1), *writer);
 }
 
@@ -57,7 +58,7 @@ LAB_CASE(Disk, HeartbeatWritesFail, OnStack("o2cb"), Nightly(),
   auto fence = lab.expect_fence(lab.node(2), Cause::disk_timeout, disk_timeout_window(lab));
   const Undo failing = lab.fault_disk(lab.node(2), disk_eio().writes().to_heartbeat());
   fence.wait();
-  keep_working(lab);
+  expect_writable(lab);
 }
 
 LAB_CASE(
@@ -68,7 +69,7 @@ LAB_CASE(
   auto fence = lab.expect_fence(lab.node(2), Cause::disk_timeout, disk_timeout_window(lab));
   const Undo failing = lab.fault_disk(lab.node(2), disk_eio().reads().to_heartbeat());
   fence.wait();
-  keep_working(lab);
+  expect_writable(lab);
 }
 
 LAB_CASE(Disk, SlowHeartbeatUnderTheTimeoutFencesNobody, OnStack("o2cb"), Nightly(),
@@ -82,8 +83,8 @@ LAB_CASE(Disk, SlowHeartbeatUnderTheTimeoutFencesNobody, OnStack("o2cb"), Nightl
   for (Node* node : lab.nodes())
     EXPECT_GE(count_slow_heartbeats(lab, *node, since, 1s), 3)
         << "heartbeat of " << node->name() << " was not slow";
-  nobody_misses_anybody(lab, before);
-  keep_working(lab);
+  expect_all_alive(lab, before);
+  expect_writable(lab);
 }
 
 LAB_CASE(
@@ -98,7 +99,7 @@ LAB_CASE(
                        .to_heartbeat());
   fence.wait();
   slow.now();  // drops the delayed writes, which would land after the fence
-  keep_working(lab);
+  expect_writable(lab);
 }
 
 LAB_CASE(
@@ -117,8 +118,8 @@ LAB_CASE(
     EXPECT_GE(longest_heartbeat_gap(lab, lab.node(2), since), hang_for)
         << "hang " << round << " delayed no heartbeat";
   }
-  nobody_misses_anybody(lab, before);
-  keep_working(lab);
+  expect_all_alive(lab, before);
+  expect_writable(lab);
 }
 
 LAB_CASE(
@@ -135,7 +136,7 @@ LAB_CASE(
   path.hang();
   fence.wait();
   wait_replayed(lab, 2, before, recovery_latest(lab));
-  nobody_misses(lab, {1, 3}, before);
+  expect_not_declared_dead(lab, {1, 3}, before);
   path.release();
 }
 
@@ -152,7 +153,7 @@ LAB_CASE(
   auto fence = lab.expect_fence(lab.node(2), Cause::disk_timeout, disk_timeout_window(lab));
   const Undo hung = lab.fault_disk(lab.node(2), disk_hang());
   fence.wait();
-  keep_working(lab);
+  expect_writable(lab);
 }
 
 LAB_CASE(
@@ -162,7 +163,7 @@ LAB_CASE(
   auto fence = lab.expect_fence(lab.node(2), Cause::disk_timeout, disk_timeout_window(lab));
   const Undo hung = lab.fault_disk(lab.node(2), disk_hang().of_volume(1));
   fence.wait();
-  for (const int volume : {0, 1}) keep_working(lab, lab.survivors(), volume);
+  for (const int volume : {0, 1}) expect_writable(lab, lab.survivors(), volume);
 }
 
 LAB_CASE(Disk, CrawlingDataLeavesHeartbeatAlone, Nightly(),
@@ -181,7 +182,7 @@ LAB_CASE(Disk, CrawlingDataLeavesHeartbeatAlone, Nightly(),
   EXPECT_GT(records_while_slow, 0) << "the writer made no progress";
   writer->wait_for(10, 30s);
   writer->stop();
-  nobody_misses_anybody(lab, position);
+  expect_all_alive(lab, position);
   EXPECT_EQ(count_slow_heartbeats(lab, lab.node(2), since, 3s), 0) << "heartbeat was slow as well";
   DiskLog log(lab.cluster().path(2).log_file());
   log.refresh();

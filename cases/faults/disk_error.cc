@@ -30,7 +30,7 @@ LAB_CASE(
   auto death = lab.expect_fence(lab.node(2), Cause::panic, within(30s));
   const auto next = lab.node(2).start("touch /mnt/next");
   death.wait();
-  keep_working(lab);
+  expect_writable(lab);
   lab.check_appended(lab.node(1), *writer);
 }
 
@@ -59,7 +59,7 @@ LAB_CASE(DiskError, BothVolumesOfAnIdleNodeFail, OnStack("o2cb"), Nightly(), Vol
   const Undo first = lab.fault_disk(lab.node(2), disk_eio());
   const Undo second = lab.fault_disk(lab.node(2), disk_eio().of_volume(1));
   fence.wait();
-  for (const int volume : {0, 1}) keep_working(lab, lab.survivors(), volume);
+  for (const int volume : {0, 1}) expect_writable(lab, lab.survivors(), volume);
 }
 
 LAB_CASE(
@@ -81,7 +81,7 @@ LAB_CASE(
     lab.let_pass("node 2 must not fence itself", lab.topology().write_timeout_latest() + 2s);
   }
   EXPECT_EQ(lab.node(2).sh("md5sum /mnt/data"), wanted);
-  keep_working(lab);
+  expect_writable(lab);
 }
 
 }  // namespace disk_error_cases

@@ -32,9 +32,9 @@ LAB_CASE(
     EXPECT_GE(longest_heartbeat_gap(lab, *node, since), 2 * lab.topology().write_timeout())
         << node->name() << " wrote heartbeats during the stall";
   }
-  nobody_misses_anybody(lab, before);
+  expect_all_alive(lab, before);
   lab.check_appended(lab.node(1), *writer);
-  keep_working(lab);
+  expect_writable(lab);
 }
 
 LAB_CASE(
@@ -103,7 +103,7 @@ LAB_CASE(
   EXPECT_TRUE(lab.events().since(before, line_of(0, "replay journal (node 2")).empty())
       << "node 2 was recovered although it left cleanly";
   lab.check_appended(lab.node(1), *writer);
-  keep_working(lab, lab.nodes({1, 3}));
+  expect_writable(lab, lab.nodes({1, 3}));
 }
 
 LAB_CASE(

@@ -15,10 +15,10 @@ namespace nemesis_cases {
 
 /// The non-fatal faults of a round may make the fence that a fatal fault causes earlier or later by this
 /// much.
-constexpr Duration kToleranceSlack = 2s;
+constexpr Duration kFenceTimeMargin = 2s;
 
-Window with_slack(Window window) {
-  return between(window.not_before - kToleranceSlack, window.within + kToleranceSlack);
+Window widen_by_fence_time_margin(Window window) {
+  return between(window.not_before - kFenceTimeMargin, window.within + kFenceTimeMargin);
 }
 
 void crash(Lab& lab, Node& victim) {
@@ -28,7 +28,7 @@ void crash(Lab& lab, Node& victim) {
   fence.wait();
 }
 
-Undo cut_off(Lab& lab, const Node& victim) {
+Undo isolate_from_network(Lab& lab, const Node& victim) {
   NodeSet others = numbers_of(lab.survivors());
   others.erase(victim.number());
   return lab.cut({victim.number()}, others);
@@ -42,7 +42,7 @@ std::vector<Undo> hang_disks(Lab& lab, Node& victim) {
 }
 
 /// Applies the fatal fault and returns once the victim is dead.
-void apply_fatal(Lab& lab, FatalFault fatal, Node& victim) {
+void inject_fatal_fault(Lab& lab, FatalFault fatal, Node& victim) {
   switch (fatal) {
     case FatalFault::power_cut:
       lab.kill(victim);
@@ -62,15 +62,15 @@ void apply_fatal(Lab& lab, FatalFault fatal, Node& victim) {
       lab.wait_heartbeat_write(victim);
       // The last heartbeat write to another volume can be up to one heartbeat period older.
       const Duration extra_age = lab.spec().volumes > 1 ? Topology::heartbeat_period : 0s;
-      auto fence =
-          lab.expect_fence(victim, Cause::disk_timeout, with_slack(disk_timeout_window(lab, extra_age)));
+      auto fence = lab.expect_fence(victim, Cause::disk_timeout,
+                                    widen_by_fence_time_margin(disk_timeout_window(lab, extra_age)));
       const std::vector<Undo> hung = hang_disks(lab, victim);
       fence.wait();
       return;
     }
     case FatalFault::isolation: {
-      auto fence = expect_end_of_cut_off(lab, victim, kToleranceSlack);
-      const Undo cut = cut_off(lab, victim);
+      auto fence = expect_isolated_node_fenced(lab, victim, kFenceTimeMargin);
+      const Undo cut = isolate_from_network(lab, victim);
       fence.wait();
       return;
     }
@@ -86,13 +86,13 @@ void discard_delayed_writes(Lab& lab, const Node& dead) {
 
 /// Applies the fatal fault in user mode, where a node does not fence itself. The lab acts as the cluster
 /// manager: it powers the node off and then removes the node's membership links.
-void apply_fatal_in_user_mode(Lab& lab, FatalFault fatal, Node& victim) {
+void inject_fatal_fault_in_user_mode(Lab& lab, FatalFault fatal, Node& victim) {
   if (fatal == FatalFault::crash) {
     crash(lab, victim);
   } else {
     std::vector<Undo> fault;
     if (fatal == FatalFault::disk_hang) fault = hang_disks(lab, victim);
-    if (fatal == FatalFault::isolation) fault.push_back(cut_off(lab, victim));
+    if (fatal == FatalFault::isolation) fault.push_back(isolate_from_network(lab, victim));
     if (!fault.empty())
       lab.let_pass("connections time out before the manager acts", lab.topology().idle_timeout + 2s);
     lab.kill(victim);
@@ -103,7 +103,7 @@ void apply_fatal_in_user_mode(Lab& lab, FatalFault fatal, Node& victim) {
 
 /// Returns the link policy for the tolerable network faults of `node`. The delays stay below every timeout of
 /// a three-node lab, the shortest of which is 8 s.
-LinkPolicy tolerable_link_policy(const std::vector<ScheduleRound::Trouble>& faults, int node) {
+LinkPolicy link_policy_for_tolerable_faults(const std::vector<ScheduleRound::Trouble>& faults, int node) {
   LinkPolicy policy;
   for (const auto& [fault, target] : faults) {
     if (target != node) continue;
@@ -117,12 +117,13 @@ LinkPolicy tolerable_link_policy(const std::vector<ScheduleRound::Trouble>& faul
 }
 
 /// Applies all tolerable faults. They last until the returned objects are destroyed.
-std::vector<Undo> apply_tolerable(Lab& lab, const std::vector<ScheduleRound::Trouble>& faults) {
+std::vector<Undo> inject_tolerable_faults(Lab& lab, const std::vector<ScheduleRound::Trouble>& faults) {
   std::vector<Undo> out;
   for (Node* node : lab.nodes()) {
     NodeSet others = numbers_of(lab.nodes());
     others.erase(node->number());
-    if (const LinkPolicy policy = tolerable_link_policy(faults, node->number()); policy != LinkPolicy{})
+    if (const LinkPolicy policy = link_policy_for_tolerable_faults(faults, node->number());
+        policy != LinkPolicy{})
       out.push_back(lab.degrade({node->number()}, others, policy));
   }
   for (const auto& [fault, target] : faults) {
@@ -138,9 +139,9 @@ std::vector<Undo> apply_tolerable(Lab& lab, const std::vector<ScheduleRound::Tro
 
 /// Runs a process on every node that appends synced records to a file. A node gets a new file after each
 /// restart.
-class Writers {
+class PerNodeWriters {
  public:
-  explicit Writers(Lab& lab) : lab_(lab) {
+  explicit PerNodeWriters(Lab& lab) : lab_(lab) {
     for (Node* node : lab.nodes()) begin(*node);
   }
   void begin(Node& node) {
@@ -166,15 +167,15 @@ class Writers {
 
 /// The recorded workload of one round, on every node: appends, overwrites (buffered, O_DIRECT and mapped),
 /// renames, and a counter that is protected by one lock.
-class RoundWorkload {
+class FaultRoundWorkload {
  public:
-  RoundWorkload(Lab& lab, size_t round)
+  FaultRoundWorkload(Lab& lab, size_t round)
       : lab_(lab),
         history_(lab.history(numbers_of(lab.nodes()),
                              {.directory = fmt::format(
                                   "{}/history-{}", o2cb_script::mount_point(lab.spec().volumes - 1), round),
                               .threads = 1,
-                              .pause = lab.usual_pause()})) {}
+                              .pause = lab.default_write_pause()})) {}
   void check() {
     for (const Node* node : lab_.survivors())
       history_->wait_for(node->number(), 5, recovery_latest(lab_) + 60s);
@@ -188,7 +189,7 @@ class RoundWorkload {
 };
 
 /// Waits until the DLM domain of every volume consists of exactly the running nodes.
-void wait_domains(Lab& lab, Duration limit) {
+void wait_until_dlm_domains_match_running_nodes(Lab& lab, Duration limit) {
   const Deadline deadline = Deadline::in(limit);
   const std::vector<Node*> running = lab.survivors();
   for (int volume = 0; volume < lab.spec().volumes; ++volume)
@@ -207,27 +208,27 @@ void restart_and_rejoin(Lab& lab, Node& node) {
     lab.o2cb().start_heartbeat(node);
   }
   for (int volume = 0; volume < lab.spec().volumes; ++volume) lab.stack().mount(node, volume);
-  wait_domains(lab, 60s);
+  wait_until_dlm_domains_match_running_nodes(lab, 60s);
 }
 
-void run_round(Lab& lab, const ScheduleRound& round, size_t number, Writers& writers) {
-  RoundWorkload work(lab, number);
+void run_fault_round(Lab& lab, const ScheduleRound& round, size_t number, PerNodeWriters& writers) {
+  FaultRoundWorkload work(lab, number);
   {
-    const std::vector<Undo> tolerable = apply_tolerable(lab, round.troubles);
+    const std::vector<Undo> tolerable = inject_tolerable_faults(lab, round.troubles);
     lab.let_pass("tolerable faults", round.lead);
     if (round.blow) {
       Node& victim = lab.node(round.victim);
       lab.step(fmt::format("{} of {}", name_of(*round.blow), victim.name()));
       if (lab.spec().heartbeat_mode == HeartbeatMode::user)
-        apply_fatal_in_user_mode(lab, *round.blow, victim);
+        inject_fatal_fault_in_user_mode(lab, *round.blow, victim);
       else
-        apply_fatal(lab, *round.blow, victim);
+        inject_fatal_fault(lab, *round.blow, victim);
       writers.forget(victim);
     }
     lab.step("the others keep working");
     writers.wait_all_progress(recovery_latest(lab) + 30s);
   }
-  wait_domains(lab, recovery_latest(lab) + 30s);
+  wait_until_dlm_domains_match_running_nodes(lab, recovery_latest(lab) + 30s);
   lab.step("check the history of this round on all nodes");
   work.check();
   if (!round.blow) return;
@@ -238,17 +239,17 @@ void run_round(Lab& lab, const ScheduleRound& round, size_t number, Writers& wri
 
 /// Runs `rounds` rounds of random faults. With `power_fails`, the power of all nodes and disks is cut after
 /// the last round.
-void run_schedule(Lab& lab, int rounds, bool power_fails = false) {
+void run_random_fault_schedule(Lab& lab, int rounds, bool power_fails = false) {
   const Schedule schedule = lab.make_schedule(rounds);
-  Writers writers(lab);
+  PerNodeWriters writers(lab);
   writers.wait_all_progress(60s);
   for (size_t i = 0; i < schedule.rounds.size(); ++i) {
     lab.step(fmt::format("round {} of {}: {}", i + 1, schedule.rounds.size(), describe(schedule.rounds[i])));
-    if (power_fails) flush_on_sync(lab);
-    run_round(lab, schedule.rounds[i], i + 1, writers);
+    if (power_fails) remount_with_write_barriers(lab);
+    run_fault_round(lab, schedule.rounds[i], i + 1, writers);
   }
   if (power_fails) {
-    flush_on_sync(lab);
+    remount_with_write_barriers(lab);
     writers.wait_all_progress(60s);
     lab.step("cut the power of all nodes and disks");
     for (const Node* node : lab.nodes()) writers.forget(*node);
@@ -263,7 +264,7 @@ LAB_CASE(
     Nemesis, RandomFaultsCostOnlyTheirVictims, TakesLong(),
     Guards(
         "random faults take down only the nodes that must fail, each for the right cause, and no acknowledged write is lost")) {
-  run_schedule(lab, 3);
+  run_random_fault_schedule(lab, 3);
 }
 
 LAB_CASE(
@@ -271,28 +272,28 @@ LAB_CASE(
     Guards(
         "six rounds of random faults on five nodes take down only the nodes that must fail, and lose no acknowledged write")) {
   // For more than six rounds, run the case with --repeat. Each repetition uses a different seed.
-  run_schedule(lab, 6);
+  run_random_fault_schedule(lab, 6);
 }
 
 LAB_CASE(
     Nemesis, RandomFaultsAndThenAPowerFailure, OnStack("o2cb"), Nightly(),
     Guards(
         "no acknowledged write is lost when, after random faults, the power fails for all nodes and the disk")) {
-  run_schedule(lab, 2, true);
+  run_random_fault_schedule(lab, 2, true);
 }
 
 LAB_CASE(
     Nemesis, RandomFaultsOnTwoVolumes, Volumes(2), Nightly(),
     Guards(
         "with two volumes under load, random faults take down only the nodes that must fail, and lose no acknowledged write")) {
-  run_schedule(lab, 3);
+  run_random_fault_schedule(lab, 3);
 }
 
 LAB_CASE(
     Nemesis, RandomFaultsInUserMode, UserMode(), Part("10"), Nightly(),
     Guards(
         "in user mode, nodes hit by random faults are fenced, unlinked and recovered, can rejoin, and lose no acknowledged write")) {
-  run_schedule(lab, 3);
+  run_random_fault_schedule(lab, 3);
 }
 
 }  // namespace nemesis_cases

@@ -17,7 +17,7 @@ const Links kAllLinks = {{1, 2}, {1, 3}, {2, 1}, {2, 3}, {3, 1}, {3, 2}};
 
 /// Returns the number of console lines of `node` since `position` that contain `text`. Node 0 stands for any
 /// node.
-size_t count_lines(Lab& lab, size_t position, int node, const std::string& text) {
+size_t count_matching_console_lines(Lab& lab, size_t position, int node, const std::string& text) {
   return lab.events()
       .since(position,
              [&](const Event& e) {
@@ -27,11 +27,11 @@ size_t count_lines(Lab& lab, size_t position, int node, const std::string& text)
       .size();
 }
 
-void wait_recovered(Lab& lab, size_t position, const Links& pairs, Duration limit) {
+void wait_for_connections_to_recover(Lab& lab, size_t position, const Links& pairs, Duration limit) {
   for (const auto& [observer, peer] : pairs)
     lab.wait_event(fmt::format("node {} to hear node {} again", observer, peer), position, limit,
                    [o = observer, p = peer](const Event& e) {
-                     return e.node == o && e.is(event_type::kConnection) &&
+                     return e.node == o && e.is(event_type::kO2netConnectionChanged) &&
                             e.fields.value("event", "") == "recovered" &&
                             e.fields.value("node", "") == std::to_string(p);
                    });
@@ -48,7 +48,7 @@ LAB_CASE(
   work.wait_for(2, 120s);
   quorum.verify();
   expect_connections_kept(lab, quorum.since());
-  counters.expect_each("delayed", &PairStats::delayed);
+  counters.expect_each("delayed", &LinkStats::delayed);
   slow.now();
   work.check();
 }
@@ -64,7 +64,7 @@ LAB_CASE(
     others.erase(node);
     quorum.wait_idle(node, others);
   }
-  wait_recovered(lab, quorum.since(), kAllLinks, lab.topology().still_up_delay());
+  wait_for_connections_to_recover(lab, quorum.since(), kAllLinks, lab.topology().still_up_delay());
   quorum.verify();
   expect_connections_kept(lab, quorum.since());
 }
@@ -80,7 +80,7 @@ LAB_CASE(
 
 /// Runs a workload over links that lose, duplicate, reorder, delay and corrupt frames. Only TCP segments are
 /// corrupted, because ARP has no checksum and real Ethernet would drop a corrupted ARP frame.
-void work_on_a_bad_network(Lab& lab) {
+void run_workload_on_degraded_network(Lab& lab) {
   SharedWork work(lab);
   const LinkCounters counters(lab, kAllLinks);
   QuorumExpectation quorum(lab, {});
@@ -94,10 +94,10 @@ void work_on_a_bad_network(Lab& lab) {
   work.wait_for(10, 180s);
   quorum.verify();
   expect_connections_kept(lab, quorum.since());
-  counters.expect_each("lost", &PairStats::lost);
-  counters.expect_each("corrupted", &PairStats::corrupted);
-  counters.expect_each("duplicated", &PairStats::duplicated);
-  counters.expect_each("reordered", &PairStats::reordered);
+  counters.expect_each("lost", &LinkStats::lost);
+  counters.expect_each("corrupted", &LinkStats::corrupted);
+  counters.expect_each("duplicated", &LinkStats::duplicated);
+  counters.expect_each("reordered", &LinkStats::reordered);
   bad.now();
   work.check();
 }
@@ -106,14 +106,14 @@ LAB_CASE(
     Network, LossDuplicatesReorderAndFlippedBitsHarmNoData,
     Guards(
         "lost, duplicated, reordered and corrupted segments trigger no quorum decision and damage no data")) {
-  work_on_a_bad_network(lab);
+  run_workload_on_degraded_network(lab);
 }
 
 LAB_CASE(
     Network, LossDuplicatesReorderAndFlippedBitsHarmNoDataInUserMode, UserMode(), Nightly(), Part("10"),
     Guards(
         "in user mode, lost, duplicated, reordered and corrupted segments close no connection and damage no data")) {
-  work_on_a_bad_network(lab);
+  run_workload_on_degraded_network(lab);
 }
 
 LAB_CASE(
@@ -148,7 +148,8 @@ LAB_CASE(
   cut.now();
   // TCP doubles its retransmission timeout after each loss. The link therefore stays silent after the repair
   // for about as long as it was cut.
-  wait_recovered(lab, quorum.since(), {{1, 3}, {3, 1}}, 2 * lab.topology().quorum_decision_latest());
+  wait_for_connections_to_recover(lab, quorum.since(), {{1, 3}, {3, 1}},
+                                  2 * lab.topology().quorum_decision_latest());
   work.wait_for(3, 60s);
   expect_connections_kept(lab, quorum.since());
   work.check();
@@ -162,7 +163,8 @@ LAB_CASE(Network, HealedLinkLeavesNoDecisionBehind, Until(Ready::heartbeat), Nig
   lab.let_pass("wait until the silent link is reported as idle again",
                lab.topology().still_up_delay() + lab.topology().idle_timeout);
   cut.now();
-  wait_recovered(lab, silent.since(), {{1, 3}, {3, 1}}, 4 * lab.topology().quorum_decision_latest());
+  wait_for_connections_to_recover(lab, silent.since(), {{1, 3}, {3, 1}},
+                                  4 * lab.topology().quorum_decision_latest());
   QuorumExpectation quorum(lab, {});
   lab.o2cb().stop_heartbeat(lab.node(2));
   quorum.verify();
@@ -187,7 +189,7 @@ LAB_CASE(
   EXPECT_TRUE(lab.events().since(quorum.since(), line_of(0, "has been idle for")).empty());
   work.wait_for(3, 60s);
   expect_connections_kept(lab, quorum.since());
-  counters.expect_each("dropped", &PairStats::dropped_by_policy);
+  counters.expect_each("dropped", &LinkStats::dropped_by_policy);
   work.check();
 }
 
@@ -206,7 +208,7 @@ LAB_CASE(
       for (const int other : {1, 2}) quorum.wait_idle(other, {3});
       quorum.wait_idle(3, {1, 2});
     }
-    wait_recovered(lab, before, silent, lab.topology().still_up_delay());
+    wait_for_connections_to_recover(lab, before, silent, lab.topology().still_up_delay());
     flaps.expect_undecided();
   }
   lab.step("cut the links permanently");
@@ -243,7 +245,7 @@ LAB_CASE(
   // is sent late queues behind only part of the burst.
   EXPECT_GE(to_seconds(bursts.stop()), Bursts::kBytes / kRate / 2) << "the line was not full";
   expect_connections_kept(lab, quorum.since());
-  counters.expect_each("delayed", &PairStats::delayed);
+  counters.expect_each("delayed", &LinkStats::delayed);
   slow.now();
   work.check();
 }
@@ -268,7 +270,7 @@ LAB_CASE(Network, FirstSynLostOnlyDelaysAConnection, OnStack("o2cb"), Until(Read
   const size_t before = lab.events().position();
   const Undo lost = lab.degrade_both_ways(kAllNodes, kAllNodes, {.drop = true, .match = Match::first_syn});
   lab.o2cb().start_heartbeat_everywhere(lab.nodes());
-  counters.expect_each("first SYNs", &PairStats::dropped_by_policy);
+  counters.expect_each("first SYNs", &LinkStats::dropped_by_policy);
   expect_connections_kept(lab, before);
 }
 
@@ -287,7 +289,7 @@ LAB_CASE(
   }
   quorum.verify();
   lab.o2cb().wait_connected(lab.nodes(), {1, 2}, Deadline::in(5s));
-  counters.expect_each("first SYNs", &PairStats::dropped_by_policy);
+  counters.expect_each("first SYNs", &LinkStats::dropped_by_policy);
 }
 
 LAB_CASE(
@@ -302,13 +304,13 @@ LAB_CASE(
     for (const int node : kAllNodes)
       lab.wait_until(fmt::format("node {} to give up connecting to both others", node),
                      lab.topology().idle_timeout + 60s, [&] {
-                       const size_t lines =
-                           count_lines(lab, before, node, "No connection established with node");
-                       return Seen{lines >= 2, fmt::format("{} lines", lines)};
+                       const size_t lines = count_matching_console_lines(
+                           lab, before, node, "No connection established with node");
+                       return PredicateResult{lines >= 2, fmt::format("{} lines", lines)};
                      });
   }
   lab.o2cb().wait_connected(lab.nodes(), kAllNodes, Deadline::in(60s));
-  EXPECT_EQ(count_lines(lab, before, 0, "fencing this node"), 0u);
+  EXPECT_EQ(count_matching_console_lines(lab, before, 0, "fencing this node"), 0u);
 }
 
 LAB_CASE(

@@ -16,7 +16,7 @@ const Links kAllLinks = {{1, 2}, {1, 3}, {2, 1}, {2, 3}, {3, 1}, {3, 2}};
 
 /// Runs a workload with `policy` on every link. The switch counter `count` must show that the policy took
 /// effect, and neither the nodes nor the data may be affected.
-void expect_harmless(Lab& lab, const LinkPolicy& policy, const char* name, LinkCounter count) {
+void expect_link_fault_harmless(Lab& lab, const LinkPolicy& policy, const char* name, LinkCounter count) {
   SharedWork work(lab);
   const LinkCounters counters(lab, kAllLinks);
   QuorumExpectation quorum(lab, {});
@@ -27,27 +27,28 @@ void expect_harmless(Lab& lab, const LinkPolicy& policy, const char* name, LinkC
   counters.expect_each(name, count);
   bad.now();
   work.check();
-  nobody_misses_anybody(lab, quorum.since());
+  expect_all_alive(lab, quorum.since());
 }
 
 LAB_CASE(Network, LossAloneDisturbsNobody, Nightly(),
          Guards("losing 10 % of all frames triggers no quorum decision and loses no data")) {
-  expect_harmless(lab, {.loss = 0.1}, "lost", &PairStats::lost);
+  expect_link_fault_harmless(lab, {.loss = 0.1}, "lost", &LinkStats::lost);
 }
 
 LAB_CASE(Network, DuplicatesAloneDisturbNobody, Nightly(),
          Guards("duplicating 30 % of all frames triggers no quorum decision and duplicates no data")) {
-  expect_harmless(lab, {.duplicate = 0.3}, "duplicated", &PairStats::duplicated);
+  expect_link_fault_harmless(lab, {.duplicate = 0.3}, "duplicated", &LinkStats::duplicated);
 }
 
 LAB_CASE(Network, ReorderAloneDisturbsNobody, Nightly(),
          Guards("reordering 30 % of all frames triggers no quorum decision and damages no data")) {
-  expect_harmless(lab, {.reorder = 0.3}, "reordered", &PairStats::reordered);
+  expect_link_fault_harmless(lab, {.reorder = 0.3}, "reordered", &LinkStats::reordered);
 }
 
 LAB_CASE(Network, FlippedBitsAloneDisturbNobody, Nightly(),
          Guards("corrupting 10 % of all TCP segments triggers no quorum decision and damages no data")) {
-  expect_harmless(lab, {.corrupt = 0.1, .match = Match::tcp_port}, "corrupted", &PairStats::corrupted);
+  expect_link_fault_harmless(lab, {.corrupt = 0.1, .match = Match::tcp_port}, "corrupted",
+                             &LinkStats::corrupted);
 }
 
 // The following cases delay frames instead of cutting the link. A delay causes one silence of known length,
@@ -66,10 +67,10 @@ LAB_CASE(
   const Undo late =
       lab.degrade_both_ways(kAllNodes, kAllNodes, {.delay = round_trip / 2, .match = Match::tcp_port});
   quorum.verify();
-  counters.expect_each("delayed", &PairStats::delayed);
+  counters.expect_each("delayed", &LinkStats::delayed);
   EXPECT_TRUE(lab.events().since(quorum.since(), line_of(0, "has been idle for")).empty());
   expect_connections_kept(lab, quorum.since());
-  nobody_misses_anybody(lab, quorum.since());
+  expect_all_alive(lab, quorum.since());
 }
 
 LAB_CASE(
@@ -84,7 +85,7 @@ LAB_CASE(
   for (const int other : {1, 2}) quorum.wait_idle(other, {3});
   quorum.verify();
   expect_connections_kept(lab, quorum.since());
-  nobody_misses_anybody(lab, quorum.since());
+  expect_all_alive(lab, quorum.since());
 }
 
 LAB_CASE(
@@ -95,7 +96,7 @@ LAB_CASE(
   const Undo late = lab.degrade_both_ways(
       {3}, {1, 2}, {.delay = lab.topology().quorum_decision_latest() + kHostSlack, .match = Match::tcp_port});
   quorum.verify();
-  nobody_misses(lab, {1, 2}, quorum.since());
+  expect_not_declared_dead(lab, {1, 2}, quorum.since());
 }
 
 }  // namespace network_alone_cases

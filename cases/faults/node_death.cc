@@ -11,13 +11,13 @@ namespace node_death_cases {
 
 /// Returns the maximum time to detect a death and to recover the DLM domain and the journal, with a margin
 /// for a loaded host.
-Duration replay_latest(const Lab& lab) {
+Duration max_time_to_journal_replay(const Lab& lab) {
   return lab.stack().bounds().dead_latest + 30s;
 }
 
 /// Calls `kill_node` to kill node 3 while node 3 writes and holds a lock for which node 2 waits. The records
 /// of node 3 must survive, and node 2 must get the lock.
-void expect_recovered_after(Lab& lab, Cause cause, const std::function<void()>& kill_node) {
+void kill_node_and_expect_recovery(Lab& lab, Cause cause, const std::function<void()>& kill_node) {
   const auto writer = lab.append(lab.node(3), "/mnt/log3");
   const auto held = lab.lock(lab.node(3), "/mnt/lock");
   held->wait_granted(30s);
@@ -27,7 +27,7 @@ void expect_recovered_after(Lab& lab, Cause cause, const std::function<void()>& 
   auto death = lab.expect_fence(lab.node(3), cause, within(60s));
   kill_node();
   death.wait();
-  wait_replayed(lab, 3, before, replay_latest(lab));
+  wait_replayed(lab, 3, before, max_time_to_journal_replay(lab));
   wanted->wait_granted(30s);
   lab.stack().wait_members(lab.nodes({1, 2}), {1, 2}, Deadline::in(30s));
   lab.check_appended(lab.node(1), *writer);
@@ -38,19 +38,19 @@ LAB_CASE(
     Guards(
         "a node that panics is reported as a panic, its journal is replayed and its lock granted to another node")) {
   lab.expect_report(ReportKind::panic, "sysrq triggered crash");
-  expect_recovered_after(lab, Cause::panic, [&] { lab.crash(lab.node(3)); });
+  kill_node_and_expect_recovery(lab, Cause::panic, [&] { lab.crash(lab.node(3)); });
 }
 
 LAB_CASE(NodeDeath, NmiIsAPanic, Nightly(),
          Guards("a node that panics on an NMI is reported as a panic and recovered")) {
   lab.expect_report(ReportKind::panic, "NMI: Not continuing");
-  expect_recovered_after(lab, Cause::panic, [&] { lab.inject_nmi(lab.node(3)); });
+  kill_node_and_expect_recovery(lab, Cause::panic, [&] { lab.inject_nmi(lab.node(3)); });
 }
 
 LAB_CASE(
     NodeDeath, RebootWhileMounted, Nightly(),
     Guards("a node that reboots with the volume mounted is recovered without losing an acknowledged write")) {
-  expect_recovered_after(lab, Cause::guest_reboot, [&] { lab.reboot(lab.node(3)); });
+  kill_node_and_expect_recovery(lab, Cause::guest_reboot, [&] { lab.reboot(lab.node(3)); });
 }
 
 /// Returns the nodes that hold a slot and the number of dirty journals, as debugfs.ocfs2 reads them from the
@@ -99,7 +99,7 @@ LAB_CASE(
   lab.reset(lab.node(3));
   EXPECT_EQ(lab.node(3).incarnation(), first_incarnation + 1);
   lab.stack().mount(lab.node(3));
-  wait_replayed(lab, 3, before, replay_latest(lab));
+  wait_replayed(lab, 3, before, max_time_to_journal_replay(lab));
   lab.stack().wait_members(lab.nodes(), {1, 2, 3}, Deadline::in(60s));
   survivor->wait_for(10, 60s);
   survivor->stop();
@@ -120,11 +120,11 @@ LAB_CASE(NodeDeath, LockMasterDiesWhileOthersWait, Nightly(), Nodes(4),
   lab.kill(lab.node(4));
   for (size_t turn = 0; turn < 3; ++turn) {
     std::vector<int> granted;
-    lab.wait_until("one of the waiting nodes to get the lock", replay_latest(lab), [&] {
+    lab.wait_until("one of the waiting nodes to get the lock", max_time_to_journal_replay(lab), [&] {
       granted.clear();
       for (const auto& [node, lock] : wanted)
         if (lock->granted()) granted.push_back(node);
-      return Seen{!granted.empty(), fmt::format("{} wait", wanted.size())};
+      return PredicateResult{!granted.empty(), fmt::format("{} wait", wanted.size())};
     });
     work->wait_for(5, 60s);
     granted.clear();
@@ -149,9 +149,9 @@ LAB_CASE(NodeDeath, TwoOfFiveDieWhileAThirdMounts, OnFileSystem("ocfs2"), Nightl
   mount.wait_held();
   lab.step("kill nodes 4 and 5");
   lab.kill(lab.nodes({4, 5}));
-  mount.release(replay_latest(lab) + 120s);
-  lab.stack().wait_members(lab.nodes({1, 2, 3}), {1, 2, 3}, Deadline::in(replay_latest(lab)));
-  for (const int dead : {4, 5}) wait_replayed(lab, dead, before, replay_latest(lab));
+  mount.release(max_time_to_journal_replay(lab) + 120s);
+  lab.stack().wait_members(lab.nodes({1, 2, 3}), {1, 2, 3}, Deadline::in(max_time_to_journal_replay(lab)));
+  for (const int dead : {4, 5}) wait_replayed(lab, dead, before, max_time_to_journal_replay(lab));
   lab.check_appended(lab.node(3), *fourth);
   lab.check_appended(lab.node(3), *fifth);
 }

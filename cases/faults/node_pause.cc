@@ -30,7 +30,7 @@ LAB_CASE(
   other->stop();
   EXPECT_EQ(lab.stack().members(lab.node(1), 0), (NodeSet{1, 2, 3}));
   expect_connections_kept(lab, since);
-  nobody_misses_anybody(lab, since);
+  expect_all_alive(lab, since);
   lab.check_appended(lab.node(1), *writer);
 }
 
@@ -39,7 +39,7 @@ LAB_CASE(
     Guards("a node frozen for slightly less than its dead time is not declared dead, and resumes work")) {
   const auto writer = lab.append(lab.node(3), "/mnt/log3");
   writer->wait_for(5, 60s);
-  const Duration pause_for = longest_unmissed_pause(lab);
+  const Duration pause_for = max_undetected_pause(lab);
   lab.wait_heartbeat_write(lab.node(3));
   const size_t before = lab.events().position();
   const TimePoint since = Clock::now();
@@ -52,7 +52,7 @@ LAB_CASE(
   EXPECT_GE(longest_heartbeat_gap(lab, lab.node(3), since), pause_for)
       << "the heartbeat of node 3 did not stop";
   lab.let_pass("time for a quorum decision", lab.topology().quorum_decision_latest());
-  nobody_misses_anybody(lab, before);
+  expect_all_alive(lab, before);
   lab.o2cb().wait_connected(lab.nodes(), {1, 2, 3}, Deadline::in(30s));
   writer->stop();
   lab.check_appended(lab.node(1), *writer);
@@ -82,7 +82,7 @@ LAB_CASE(
   lab.let_pass("time for a quorum decision", lab.topology().quorum_decision_latest());
   lab.o2cb().wait_connected(lab.nodes(), {1, 2, 3}, Deadline::in(30s));
   EXPECT_EQ(lab.survivors().size(), 3u);
-  nobody_misses(lab, {1, 2}, before);
+  expect_not_declared_dead(lab, {1, 2}, before);
 }
 
 LAB_CASE(
@@ -125,7 +125,7 @@ LAB_CASE(
     survivor->wait_for(5, 60s);
     // From here on node 3 and the others write to the same volume without locking, so kernel reports are
     // expected.
-    lab.record().only_note_reports("");
+    lab.record().tolerate_reports("");
     lab.step("resume node 3");
   }
   wait_done_write(lab, lab.node(3), region, Clock::now(), 60s);

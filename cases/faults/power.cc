@@ -13,7 +13,7 @@ LAB_CASE(
     Power, AcknowledgedWritesOutliveItsLoss, OnStack("o2cb"),
     Guards(
         "after a power failure of all nodes and the disk, the first node that mounts replays all journals, and every synced write is present")) {
-  flush_on_sync(lab);
+  remount_with_write_barriers(lab);
   const auto writers = write_on_each(lab, 20);
   const UnsyncedWork unsynced(lab);
   lab.step("the power fails");
@@ -21,12 +21,12 @@ LAB_CASE(
   power_on(lab, {&lab.node(1)});
   for (const auto& [node, writer] : writers) lab.check_appended(lab.node(1), *writer);
   power_on(lab, lab.nodes({2, 3}));
-  keep_working(lab);
+  expect_writable(lab);
 }
 
 LAB_CASE(Power, SyncedOverwriteOutlivesItsLoss, OnStack("o2cb"), Nodes(2),
          Guards("fdatasync flushes the disk also when the journal has nothing to commit")) {
-  flush_on_sync(lab);
+  remount_with_write_barriers(lab);
   // The volume must be otherwise idle, because a later journal commit of any node would also flush the disk.
   lab.node(1).sh(
       "xfs_io -fd -c 'pwrite -S 0x61 0 8k' -c syncfs -c 'pwrite -S 0x62 0 4k' -c fdatasync /mnt/f");

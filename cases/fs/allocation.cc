@@ -16,7 +16,7 @@ namespace o2lab {
 namespace allocation_cases {
 
 /// A configfs or sysfs call, together with the call that undoes it.
-struct UndoableCall {
+struct ConfigCallWithUndo {
   std::string description;
   std::function<std::string(ConfigCalls&)> run;
   std::function<std::string(ConfigCalls&)> undo;
@@ -28,7 +28,7 @@ struct UndoableCall {
 
 /// Returns all visible state: the configfs items, links and attributes, the heartbeat mode and the live
 /// nodes.
-std::vector<std::string> state_of(Node& node) {
+std::vector<std::string> snapshot_cluster_config(Node& node) {
   std::istringstream lines(node.sh(
       "cd /sys/kernel/config; find . -exec ls -ld --time-style=+ {} +; grep -r . . ; cat /sys/fs/o2cb/heartbeat_mode /sys/kernel/debug/o2hb/livenodes"));
   std::vector<std::string> out;
@@ -40,13 +40,13 @@ std::vector<std::string> state_of(Node& node) {
 
 /// Repeats the call with fault injection: first its first kernel memory allocation fails, then its second,
 /// and so on. Returns the number of allocations.
-int fail_each_allocation(Lab& lab, Node& node, const UndoableCall& call) {
+int fail_each_allocation(Lab& lab, Node& node, const ConfigCallWithUndo& call) {
   ConfigCalls calls = lab.calls(node);
-  const std::vector<std::string> before = state_of(node);
+  const std::vector<std::string> before = snapshot_cluster_config(node);
   constexpr int kMaxAllocations = 200;
   int refused = 0;
   for (int nth = 1; nth <= kMaxAllocations; ++nth) {
-    ConfigCalls failing = calls.failing(nth);
+    ConfigCalls failing = calls.with_failing_allocation(nth);
     std::string result = call.run(failing);
     const bool injected = result.starts_with("injected ");
     if (injected) result = result.substr(result.find(' ') + 1);
@@ -61,7 +61,7 @@ int fail_each_allocation(Lab& lab, Node& node, const UndoableCall& call) {
       }
       ++refused;
     }
-    EXPECT_EQ(state_of(node), before) << call.description << ", allocation " << nth;
+    EXPECT_EQ(snapshot_cluster_config(node), before) << call.description << ", allocation " << nth;
     if (!injected) {
       EXPECT_EQ(result.substr(0, 2), "ok") << call.description << " without a failure";
       EXPECT_GT(refused, 0) << call.description << ": no allocation failed";
@@ -73,7 +73,7 @@ int fail_each_allocation(Lab& lab, Node& node, const UndoableCall& call) {
   return kMaxAllocations;
 }
 
-void log_allocation_count(Lab& lab, const UndoableCall& call, int failures) {
+void log_allocation_count(Lab& lab, const ConfigCallWithUndo& call, int failures) {
   lab.events().add(0, "case", "allocations_failed", {{"call", call.description}, {"count", failures}});
 }
 
@@ -85,29 +85,29 @@ LAB_CASE(
   Node& node = lab.node(1);
   const std::string cluster = o2cb_script::cluster_dir(lab.topology());
   ConfigCalls calls = lab.calls(node);
-  calls.allow_failing();
+  calls.enable_allocation_failures();
   const std::string region = cluster + "/heartbeat/A";
   const std::string link = region + "/link";
   const std::string self = cluster + "/node/node1";
   const auto mkdir = [](const std::string& dir) {
-    return UndoableCall{"mkdir " + dir, [dir](ConfigCalls& c) { return c.mkdir(dir); },
-                        [dir](ConfigCalls& c) { return c.rmdir(dir); }};
+    return ConfigCallWithUndo{"mkdir " + dir, [dir](ConfigCalls& c) { return c.mkdir(dir); },
+                              [dir](ConfigCalls& c) { return c.rmdir(dir); }};
   };
   const auto rmdir = [](const std::string& dir) {
-    return UndoableCall{"rmdir " + dir, [dir](ConfigCalls& c) { return c.rmdir(dir); },
-                        [dir](ConfigCalls& c) { return c.mkdir(dir); }};
+    return ConfigCallWithUndo{"rmdir " + dir, [dir](ConfigCalls& c) { return c.rmdir(dir); },
+                              [dir](ConfigCalls& c) { return c.mkdir(dir); }};
   };
   const auto write = [](const std::string& file, const std::string& text, const std::string& old) {
-    return UndoableCall{"write " + file, [file, text](ConfigCalls& c) { return c.write(file, text); },
-                        [file, old](ConfigCalls& c) { return c.write(file, old); }};
+    return ConfigCallWithUndo{"write " + file, [file, text](ConfigCalls& c) { return c.write(file, text); },
+                              [file, old](ConfigCalls& c) { return c.write(file, old); }};
   };
-  const UndoableCall ln{"ln " + link, [&](ConfigCalls& c) { return c.ln(self, link); },
-                        [&](ConfigCalls& c) { return c.rm(link); },
-                        "ENOMEM, A 1 up, global 1 up, A 1 down, global 1 down"};
-  const UndoableCall rm{"rm " + link, [&](ConfigCalls& c) { return c.rm(link); },
-                        [&](ConfigCalls& c) { return c.ln(self, link); }};
-  const auto test_calls = [&](const std::vector<UndoableCall>& undoable_calls) {
-    for (const UndoableCall& call : undoable_calls)
+  const ConfigCallWithUndo ln{"ln " + link, [&](ConfigCalls& c) { return c.ln(self, link); },
+                              [&](ConfigCalls& c) { return c.rm(link); },
+                              "ENOMEM, A 1 up, global 1 up, A 1 down, global 1 down"};
+  const ConfigCallWithUndo rm{"rm " + link, [&](ConfigCalls& c) { return c.rm(link); },
+                              [&](ConfigCalls& c) { return c.ln(self, link); }};
+  const auto test_calls = [&](const std::vector<ConfigCallWithUndo>& undoable_calls) {
+    for (const ConfigCallWithUndo& call : undoable_calls)
       log_allocation_count(lab, call, fail_each_allocation(lab, node, call));
   };
   test_calls(
@@ -129,20 +129,20 @@ LAB_CASE(
   Node& node = lab.node(1);
   const std::string cluster = o2cb_script::cluster_dir(lab.topology());
   ConfigCalls calls = lab.calls(node);
-  calls.allow_failing();
+  calls.enable_allocation_failures();
   const std::string self = cluster + "/node/node1";
   ASSERT_EQ(calls.rmdir(self), "ok");
   ASSERT_EQ(calls.rmdir(cluster), "ok");
-  const UndoableCall mkdir{"mkdir " + cluster, [&](ConfigCalls& c) { return c.mkdir(cluster); },
-                           [&](ConfigCalls& c) { return c.rmdir(cluster); }};
-  const UndoableCall mode{"write disk",
-                          [](ConfigCalls& c) { return c.write(o2cb_script::kHeartbeatMode, "disk\n"); },
-                          [](ConfigCalls& c) { return c.write(o2cb_script::kHeartbeatMode, "user\n"); }};
-  for (const UndoableCall& call : {mkdir, mode})
+  const ConfigCallWithUndo mkdir{"mkdir " + cluster, [&](ConfigCalls& c) { return c.mkdir(cluster); },
+                                 [&](ConfigCalls& c) { return c.rmdir(cluster); }};
+  const ConfigCallWithUndo mode{
+      "write disk", [](ConfigCalls& c) { return c.write(o2cb_script::kHeartbeatMode, "disk\n"); },
+      [](ConfigCalls& c) { return c.write(o2cb_script::kHeartbeatMode, "user\n"); }};
+  for (const ConfigCallWithUndo& call : {mkdir, mode})
     log_allocation_count(lab, call, fail_each_allocation(lab, node, call));
   ASSERT_EQ(calls.mkdir(cluster), "ok");
-  const UndoableCall rmdir{"rmdir " + cluster, [&](ConfigCalls& c) { return c.rmdir(cluster); },
-                           [&](ConfigCalls& c) { return c.mkdir(cluster); }};
+  const ConfigCallWithUndo rmdir{"rmdir " + cluster, [&](ConfigCalls& c) { return c.rmdir(cluster); },
+                                 [&](ConfigCalls& c) { return c.mkdir(cluster); }};
   log_allocation_count(lab, rmdir, fail_each_allocation(lab, node, rmdir));
 }
 

@@ -74,9 +74,9 @@ LAB_CASE(
 }
 
 /// A process on a node that takes and releases an flock on a shared file. Lines on its stdin control it.
-class Locker {
+class FlockProcess {
  public:
-  Locker(Lab& lab, int node)
+  FlockProcess(Lab& lab, int node)
       : lab_(lab),
         node_(node),
         shell_(
@@ -89,7 +89,7 @@ class Locker {
   bool done() const { return shell_->lines().size() == requests_; }
   void wait_done(Duration limit) {
     lab_.wait_until(fmt::format("the flock of node {}", node_), limit, [&] {
-      return Seen{done(), "it waits"};
+      return PredicateResult{done(), "it waits"};
     });
   }
 
@@ -106,8 +106,8 @@ LAB_CASE(
         "a node keeps its shared flock when the lock's master dies, no node gets the lock exclusively before it is released, and the next holder sees unsynced data")) {
   // The first node that requests a lock becomes its master.
   lab.node(3).sh("echo old >/mnt/lock; flock /mnt/lock true");
-  Locker first(lab, 1), second(lab, 2), third(lab, 3);
-  for (Locker* locker : {&first, &second, &third}) {
+  FlockProcess first(lab, 1), second(lab, 2), third(lab, 3);
+  for (FlockProcess* locker : {&first, &second, &third}) {
     locker->request("-s");
     locker->wait_done(30s);
   }
@@ -115,7 +115,7 @@ LAB_CASE(
   const size_t before = lab.events().position();
   lab.kill(lab.node(3));
   wait_replayed(lab, 3, before, recovery_latest(lab) + 30s);
-  keep_working(lab);
+  expect_writable(lab);
   EXPECT_FALSE(first.done()) << "node 1 has the lock for itself, node 2 shares it";
   second.request("-u");
   second.wait_done(30s);

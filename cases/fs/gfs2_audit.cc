@@ -48,7 +48,7 @@ LAB_CASE(
     Guards(
         "a node that cannot write its journal withdraws and leaves the lockspace, and the other nodes get its locks")) {
   lab.expect_report(ReportKind::ocfs2_error, "about to withdraw");
-  lab.record().only_note_reports(": fatal: ");
+  lab.record().tolerate_reports(": fatal: ");
   Node& failing = lab.node(1);
   failing.sh("mkdir /mnt/d && echo kept >/mnt/d/before && sync");
   const size_t before = lab.events().position();
@@ -57,24 +57,26 @@ LAB_CASE(
   lab.wait_event("node 1 to begin its withdraw", before, 60s, line_of(1, "about to withdraw"));
   lab.stack().wait_members(lab.nodes({2, 3}), {2, 3}, Deadline::in(60s));
   EXPECT_EQ(lab.node(2).sh("touch /mnt/d/after && cat /mnt/d/before", 60s), "kept\n");
-  keep_working(lab, lab.nodes({2, 3}));
+  expect_writable(lab, lab.nodes({2, 3}));
   // Linux 6.12.122 oopses in gdlm_lock() when a withdrawn file system is unmounted.
   lab.kill(failing);
 }
 
 /// Creates /mnt/deleted with indirect blocks and an extended attribute. The returned process keeps the file
 /// open on `holder` until its stdin is closed.
-std::unique_ptr<RemoteProcess> open_new_file(Lab& lab, Node& holder) {
+std::unique_ptr<RemoteProcess> create_file_and_keep_open(Lab& lab, Node& holder) {
   lab.node(1).sh("head -c 4M /dev/zero >/mnt/deleted && setfattr -n user.a -v b /mnt/deleted && sync");
   auto process = holder.start("exec 3</mnt/deleted && echo open && cat");
-  lab.wait_until("the file to be open", 60s, [&] { return Seen{!process->lines().empty(), "it is not"}; });
+  lab.wait_until("the file to be open", 60s, [&] {
+    return PredicateResult{!process->lines().empty(), "it is not"};
+  });
   return process;
 }
 
 LAB_CASE(Gfs2, UnlinkedInodeWithoutADeathIsReported, OnStack("dlm"), OnFileSystem("gfs2"), Nightly(),
          Guards("the audit reports a deleted file that GFS2 has not freed although no node died")) {
   lab.expect_audit("deleted_files_gone", "1 inodes are unlinked and not freed");
-  const auto holder = open_new_file(lab, lab.node(2));
+  const auto holder = create_file_and_keep_open(lab, lab.node(2));
   // The last node that closes a deleted file frees it, unless its mount is read-only. On newer kernels the
   // deleting node also retries, so both mounts become read-only.
   lab.node(2).sh("mount -o remount,ro /mnt", 60s);
@@ -86,10 +88,10 @@ LAB_CASE(Gfs2, UnlinkedInodeWithoutADeathIsReported, OnStack("dlm"), OnFileSyste
 
 LAB_CASE(Gfs2, DeletedFileOfADeadNodeIsNoLeak, OnStack("dlm"), OnFileSystem("gfs2"), Nightly(),
          Guards("the audits accept the blocks of a deleted file that a dead node had open")) {
-  const auto holder = open_new_file(lab, lab.node(3));
+  const auto holder = create_file_and_keep_open(lab, lab.node(3));
   lab.node(3).sh("rm /mnt/deleted && sync", 60s);
   lab.kill(lab.node(3));
-  keep_working(lab);
+  expect_writable(lab);
 }
 
 }  // namespace gfs2_audit_cases

@@ -9,21 +9,21 @@
 namespace o2lab {
 namespace maps_cases {
 
-constexpr const char* kGlobalMap = Probe::kUnbound;
+constexpr const char* kGlobalNodeMapName = Probe::kAllRegions;
 
 /// Returns the status of each of `nodes` in `region`, such as "1 0 1 ENOENT".
-std::string status_of(Probe& probe, const std::string& region, const std::vector<int>& nodes) {
+std::string node_liveness_in_region(Probe& probe, const std::string& region, const std::vector<int>& nodes) {
   std::string out;
   for (const int node : nodes) out += (out.empty() ? "" : " ") + probe.status(region, node);
   return out;
 }
 
-void wait_map(Lab& lab, Probe& probe, const std::string& region, const std::string& wanted) {
+void wait_for_live_node_map(Lab& lab, Probe& probe, const std::string& region, const std::string& wanted) {
   lab.hub().wait(
       fmt::format("the map of {} to be {}", region, wanted), Deadline::in(lab.topology().dead_latest() + 20s),
       [&] {
-        const std::string now = probe.map(region);
-        return Seen{now == wanted, now};
+        const std::string now = probe.live_nodes_in_region(region);
+        return PredicateResult{now == wanted, now};
       },
       250ms, WaitHub::Ask::polled);
 }
@@ -35,7 +35,7 @@ void wait_callback_events(Lab& lab, Probe& probe, const std::string& wanted) {
       "callbacks to receive " + wanted, Deadline::in(lab.topology().dead_latest() + 20s),
       [&] {
         const std::string now = text_of(probe.events());
-        return Seen{now == wanted, now};
+        return PredicateResult{now == wanted, now};
       },
       250ms, WaitHub::Ask::polled);
 }
@@ -48,41 +48,41 @@ LAB_CASE(
   Probe probe = lab.probe(lab.node(1));
   UserRegion a = lab.region(lab.node(1), "A");
   UserRegion b = lab.region(lab.node(1), "B");
-  EXPECT_EQ(probe.map(kGlobalMap), "");
-  EXPECT_EQ(probe.map("A"), "ENOENT");
-  EXPECT_EQ(status_of(probe, "A", {1, 2}), "ENOENT ENOENT");
+  EXPECT_EQ(probe.live_nodes_in_region(kGlobalNodeMapName), "");
+  EXPECT_EQ(probe.live_nodes_in_region("A"), "ENOENT");
+  EXPECT_EQ(node_liveness_in_region(probe, "A", {1, 2}), "ENOENT ENOENT");
   ASSERT_EQ(a.make(), "ok");
   ASSERT_EQ(b.make(), "ok");
-  EXPECT_EQ(probe.map("A"), "");
-  EXPECT_EQ(status_of(probe, "A", {1, 2}), "0 0");
+  EXPECT_EQ(probe.live_nodes_in_region("A"), "");
+  EXPECT_EQ(node_liveness_in_region(probe, "A", {1, 2}), "0 0");
   const auto links = [](UserRegion& region, std::initializer_list<int> nodes) {
     for (const int node : nodes) EXPECT_EQ(region.link(node).substr(0, 2), "ok") << node;
   };
   links(a, {1, 2});
   links(b, {2, 3});
-  EXPECT_EQ(probe.map("A"), "1 2");
-  EXPECT_EQ(probe.map("B"), "2 3");
-  EXPECT_EQ(probe.map(kGlobalMap), "1 2 3");
-  EXPECT_EQ(status_of(probe, "A", {1, 2, 3, 4}), "1 1 0 0");
-  EXPECT_EQ(status_of(probe, "B", {1, 2, 3, 4}), "0 1 1 0");
-  EXPECT_EQ(status_of(probe, kGlobalMap, {1, 2, 3, 4}), "1 1 1 0");
+  EXPECT_EQ(probe.live_nodes_in_region("A"), "1 2");
+  EXPECT_EQ(probe.live_nodes_in_region("B"), "2 3");
+  EXPECT_EQ(probe.live_nodes_in_region(kGlobalNodeMapName), "1 2 3");
+  EXPECT_EQ(node_liveness_in_region(probe, "A", {1, 2, 3, 4}), "1 1 0 0");
+  EXPECT_EQ(node_liveness_in_region(probe, "B", {1, 2, 3, 4}), "0 1 1 0");
+  EXPECT_EQ(node_liveness_in_region(probe, kGlobalNodeMapName, {1, 2, 3, 4}), "1 1 1 0");
   for (const char* name : {"AB", "a", "C", "lab"}) {
-    EXPECT_EQ(probe.map(name), "ENOENT") << name;
+    EXPECT_EQ(probe.live_nodes_in_region(name), "ENOENT") << name;
     EXPECT_EQ(probe.status(name, 1), "ENOENT") << name;
   }
   lab.step("members leave");
   EXPECT_EQ(a.unlink(2), "ok, A 2 down");
-  EXPECT_EQ(probe.map("A"), "1");
-  EXPECT_EQ(probe.map(kGlobalMap), "1 2 3") << "node 2 is still in B";
+  EXPECT_EQ(probe.live_nodes_in_region("A"), "1");
+  EXPECT_EQ(probe.live_nodes_in_region(kGlobalNodeMapName), "1 2 3") << "node 2 is still in B";
   EXPECT_EQ(b.unlink(2), "ok, B 2 down, global 2 down");
   EXPECT_EQ(a.unlink(1), "ok, A 1 down, global 1 down");
-  EXPECT_EQ(probe.map("A"), "");
-  EXPECT_EQ(probe.map(kGlobalMap), "3");
-  EXPECT_EQ(status_of(probe, kGlobalMap, {1, 2, 3}), "0 0 1");
+  EXPECT_EQ(probe.live_nodes_in_region("A"), "");
+  EXPECT_EQ(probe.live_nodes_in_region(kGlobalNodeMapName), "3");
+  EXPECT_EQ(node_liveness_in_region(probe, kGlobalNodeMapName, {1, 2, 3}), "0 0 1");
   EXPECT_EQ(a.remove(), "ok");
-  EXPECT_EQ(probe.map("A"), "ENOENT");
+  EXPECT_EQ(probe.live_nodes_in_region("A"), "ENOENT");
   EXPECT_EQ(probe.status("A", 1), "ENOENT");
-  EXPECT_EQ(probe.map("B"), "3");
+  EXPECT_EQ(probe.live_nodes_in_region("B"), "3");
 }
 
 LAB_CASE(Maps, FirstAndLastNumberCount, Nodes(1), Until(Ready::o2cb), UserMode(), Part("10"),
@@ -94,13 +94,13 @@ LAB_CASE(Maps, FirstAndLastNumberCount, Nodes(1), Until(Ready::o2cb), UserMode()
   ASSERT_EQ(region.make(), "ok");
   EXPECT_EQ(region.link(0), "ok, A 0 up, global 0 up");
   EXPECT_EQ(region.link(254), "ok, A 254 up, global 254 up");
-  for (const char* name : {"A", kGlobalMap}) {
-    EXPECT_EQ(probe.map(name), "0 254");
-    EXPECT_EQ(status_of(probe, name, {0, 1, 253, 254, 255}), "1 0 0 1 0");
+  for (const char* name : {"A", kGlobalNodeMapName}) {
+    EXPECT_EQ(probe.live_nodes_in_region(name), "0 254");
+    EXPECT_EQ(node_liveness_in_region(probe, name, {0, 1, 253, 254, 255}), "1 0 0 1 0");
   }
   EXPECT_EQ(region.unlink(0), "ok, A 0 down, global 0 down");
   EXPECT_EQ(region.unlink(254), "ok, A 254 down, global 254 down");
-  EXPECT_EQ(probe.map(kGlobalMap), "");
+  EXPECT_EQ(probe.live_nodes_in_region(kGlobalNodeMapName), "");
 }
 
 LAB_CASE(Maps, MountWaitsForTheMembersOfItsOwnRegion, Nodes(1), Until(Ready::o2cb), UserMode(), Part("10"),
@@ -153,35 +153,38 @@ LAB_CASE(
   Probe one = lab.probe(lab.node(1));
   Probe two = lab.probe(lab.node(2));
   Probe three = lab.probe(lab.node(3));
-  for (Probe* probe : {&one, &two, &three}) wait_map(lab, *probe, a, "1 2 3");
-  for (Probe* probe : {&one, &two}) wait_map(lab, *probe, b, "1 2");
+  for (Probe* probe : {&one, &two, &three}) wait_for_live_node_map(lab, *probe, a, "1 2 3");
+  for (Probe* probe : {&one, &two}) wait_for_live_node_map(lab, *probe, b, "1 2");
   o2cb.wait_connected(lab.nodes(), {1, 2, 3}, Deadline::in(lab.topology().idle_timeout + 10s));
   for (Node* node : lab.nodes()) o2cb.mount(*node, 0);
   for (Node* node : lab.nodes({1, 2})) o2cb.mount(*node, 1);
-  EXPECT_EQ(three.map(b), "ENOENT") << "node 3 does not use this volume";
-  for (Probe* probe : {&one, &two, &three}) EXPECT_EQ(probe->map(kGlobalMap), "1 2 3");
+  EXPECT_EQ(three.live_nodes_in_region(b), "ENOENT") << "node 3 does not use this volume";
+  for (Probe* probe : {&one, &two, &three})
+    EXPECT_EQ(probe->live_nodes_in_region(kGlobalNodeMapName), "1 2 3");
   o2cb.wait_domain(lab.nodes(), {1, 2, 3}, Deadline::in(20s), 0);
   o2cb.wait_domain(lab.nodes({1, 2}), {1, 2}, Deadline::in(20s), 1);
-  ASSERT_EQ(one.add(kGlobalMap, 5), "ok");
+  ASSERT_EQ(one.add(kGlobalNodeMapName, 5), "ok");
   ASSERT_EQ(one.add(a, 6), "ok");
   ASSERT_EQ(one.add(b, 7), "ok");
   lab.step("node 2 leaves the second volume");
   o2cb.stop_heartbeat(lab.node(2), 1);
-  EXPECT_EQ(one.map(b), "1 2") << "the volume is still mounted";
+  EXPECT_EQ(one.live_nodes_in_region(b), "1 2") << "the volume is still mounted";
   o2cb.umount(lab.node(2), 1);
-  wait_map(lab, one, b, "1");
+  wait_for_live_node_map(lab, one, b, "1");
   wait_callback_events(lab, one, b + " 2 down");
-  EXPECT_EQ(two.map(b), "ENOENT");
+  EXPECT_EQ(two.live_nodes_in_region(b), "ENOENT");
   for (Probe* probe : {&one, &two, &three}) {
-    EXPECT_EQ(probe->map(a), "1 2 3");
-    EXPECT_EQ(probe->map(kGlobalMap), "1 2 3");
+    EXPECT_EQ(probe->live_nodes_in_region(a), "1 2 3");
+    EXPECT_EQ(probe->live_nodes_in_region(kGlobalNodeMapName), "1 2 3");
   }
   o2cb.wait_connected(lab.nodes(), {1, 2, 3}, Deadline::in(20s));
   lab.step("node 2 leaves the first volume, its last one");
   o2cb.stop_heartbeat(lab.node(2), 0);
   o2cb.umount(lab.node(2), 0);
   wait_callback_events(lab, one, fmt::format("{0} 2 down, global 2 down, {1} 2 down", b, a));
-  EXPECT_EQ(one.map(a) + ", " + one.map(b) + ", " + one.map(kGlobalMap), "1 3, 1, 1 3");
+  EXPECT_EQ(one.live_nodes_in_region(a) + ", " + one.live_nodes_in_region(b) + ", " +
+                one.live_nodes_in_region(kGlobalNodeMapName),
+            "1 3, 1, 1 3");
   o2cb.wait_connected(lab.nodes({1, 3}), {1, 3}, Deadline::in(20s));
 }
 
@@ -211,15 +214,15 @@ LAB_CASE(
   lab.o2cb().start_heartbeat(lab.node(1), 1);
   Probe probe = lab.probe(lab.node(1));
   Probe other = lab.probe(lab.node(2));
-  for (Probe* one : {&probe, &other}) wait_map(lab, *one, kGlobalMap, "1 2");
-  EXPECT_EQ(status_of(probe, a, {1, 2, 3}), "1 1 0");
-  EXPECT_EQ(status_of(probe, b, {1, 2, 3}), "1 0 0");
-  EXPECT_EQ(status_of(probe, kGlobalMap, {1, 2, 3}), "1 1 0");
-  EXPECT_EQ(status_of(other, b, {1, 2}), "ENOENT ENOENT");
+  for (Probe* one : {&probe, &other}) wait_for_live_node_map(lab, *one, kGlobalNodeMapName, "1 2");
+  EXPECT_EQ(node_liveness_in_region(probe, a, {1, 2, 3}), "1 1 0");
+  EXPECT_EQ(node_liveness_in_region(probe, b, {1, 2, 3}), "1 0 0");
+  EXPECT_EQ(node_liveness_in_region(probe, kGlobalNodeMapName, {1, 2, 3}), "1 1 0");
+  EXPECT_EQ(node_liveness_in_region(other, b, {1, 2}), "ENOENT ENOENT");
   lab.o2cb().stop_heartbeat(lab.node(2), 0);
-  wait_map(lab, probe, kGlobalMap, "1");
-  EXPECT_EQ(status_of(probe, a, {1, 2}), "1 0");
-  EXPECT_EQ(status_of(probe, kGlobalMap, {1, 2}), "1 0");
+  wait_for_live_node_map(lab, probe, kGlobalNodeMapName, "1");
+  EXPECT_EQ(node_liveness_in_region(probe, a, {1, 2}), "1 0");
+  EXPECT_EQ(node_liveness_in_region(probe, kGlobalNodeMapName, {1, 2}), "1 0");
 }
 
 }  // namespace maps_cases

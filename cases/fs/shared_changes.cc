@@ -10,7 +10,7 @@ namespace shared_changes_cases {
 
 /// One change that node 1 makes and node 2 must see. The fields hold shell commands, which run in a separate
 /// directory for each change.
-struct Change {
+struct CoherencyTest {
   const char* name;     ///< name of the change and of its directory
   const char* prepare;  ///< shell commands that create the initial state on node 1
   const char* change;   ///< shell commands that make the change on node 1
@@ -27,17 +27,17 @@ io() { local f=$1 c a=(); shift; for c; do a+=(-c "$c"); done; xfs_io -f "${a[@]
 attributes() { setfattr --restore=<(echo "# file: $1"; printf "user.%s=$2\n" "${@:3}"); }
 )";
 
-void test_changes(Lab& lab, const std::vector<Change>& changes) {
-  const auto run_in_directory = [&](int node, const Change& change, const std::string& commands) {
+void expect_changes_visible_on_other_node(Lab& lab, const std::vector<CoherencyTest>& changes) {
+  const auto run_in_directory = [&](int node, const CoherencyTest& change, const std::string& commands) {
     const std::string script = fmt::format("{0}[ -d '/mnt/{1}' ] || mkdir '/mnt/{1}'; cd '/mnt/{1}'; {2}",
                                            kShellFunctions, change.name, commands);
     return lab.node(node).sh("exec bash -ec " + shell_quoted(script), 120s);
   };
-  const auto inspect = [&](int node, const Change& change) {
+  const auto inspect = [&](int node, const CoherencyTest& change) {
     return run_in_directory(node, change,
                             fmt::format("set -f; echo -n $(set +f; exec 2>&1; {})", change.inspect));
   };
-  for (const Change& change : changes) {
+  for (const CoherencyTest& change : changes) {
     lab.step(change.name);
     run_in_directory(1, change, change.prepare);
     EXPECT_NE(inspect(2, change), change.expected) << change.name << ": it is so before the change";
@@ -53,7 +53,7 @@ LAB_CASE(
     SharedChanges, RightsAndTimes, OnFileSystem("ocfs2"), Nodes(2),
     Guards(
         "permissions, owners, ACLs, flags and timestamps that one node changes take effect on the other node immediately")) {
-  test_changes(
+  expect_changes_visible_on_other_node(
       lab,
       {{"mode", ">f", "chmod 4600 f", "may as_user cat f; stat -c %a f", "no 4600"},
        {"owner", ">f; chmod 600 f; chown 7:7 f", "chown 70000:80000 f", "may as_user cat f; stat -c %u:%g f",
@@ -75,7 +75,7 @@ LAB_CASE(
     SharedChanges, NamesAndAttributes, OnFileSystem("ocfs2"), Nodes(2),
     Guards(
         "names and extended attributes that one node creates, replaces or removes are visible on the other node immediately")) {
-  test_changes(
+  expect_changes_visible_on_other_node(
       lab,
       {{"new name", ":", "echo new >f", "cat f", "new"},
        {"replaced file", "echo old >f; ln f kept", "echo new >g; mv g f", "cat f; stat -c %h kept", "new 1"},
@@ -103,7 +103,7 @@ LAB_CASE(
 
 /// Changes to file content. `o2work runs` prints each run of equal bytes as COUNT*HEX; 0x61 is "a" and 0x62
 /// is "b".
-const std::vector<Change> kContentChanges{
+const std::vector<CoherencyTest> kContentChanges{
     {"inline data grows out", "io f 'w -S 0x61 0 100'", "io f 'w -S 0x62 20000 10'", "o2work runs f",
      "100*61 19900*00 10*62"},
     {"inline data shrinks", "io f 'w -S 0x61 0 200'", "io f 't 50' 't 150' 'fpunch 10 10'", "o2work runs f",
@@ -139,9 +139,9 @@ const std::vector<Change> kContentChanges{
      "io g 't 5000'; io h 'fpunch 70000 90000'", "o2work runs h g f",
      "70000*61 90000*00 40000*61 5000*61 200000*61"}};
 
-void test_content_changes(Lab& lab, const UsedDisk& disk) {
+void expect_content_changes_visible_on_other_node(Lab& lab, const UsedDisk& disk) {
   mount_used_disk(lab, disk);
-  test_changes(lab, kContentChanges);
+  expect_changes_visible_on_other_node(lab, kContentChanges);
   // The audit then compares what node 1 reads from the disk with what node 2 has in its page cache.
   lab.node(1).sh("sync; echo 3 >/proc/sys/vm/drop_caches");
 }
@@ -150,12 +150,12 @@ LAB_CASE(
     SharedChanges, Content, OnFileSystem("ocfs2"), Nodes(2), Until(Ready::o2cb),
     Guards(
         "each method of changing a file or its clone changes only the intended bytes, and exposes no stale data from the disk")) {
-  test_content_changes(lab, {.cluster = 65536});
+  expect_content_changes_visible_on_other_node(lab, {.cluster = 65536});
 }
 
 LAB_CASE(SharedChanges, ContentOnSmallBlocks, OnFileSystem("ocfs2"), Nightly(), Nodes(2), Until(Ready::o2cb),
          Guards("each method of changing a file changes only the intended bytes, with blocks of 512 bytes")) {
-  test_content_changes(lab, {.block = 512});
+  expect_content_changes_visible_on_other_node(lab, {.block = 512});
 }
 
 LAB_CASE(
@@ -170,7 +170,7 @@ LAB_CASE(
   const auto puncher = lab.node(1).start("exec stdbuf -oL xfs_io /mnt/f");
   puncher->write("file\n");
   lab.wait_until("node 1 to open the file", 30s, [&] {
-    return Seen{!puncher->lines().empty(), "it has not"};
+    return PredicateResult{!puncher->lines().empty(), "it has not"};
   });
   const Undo slow = lab.fault_disk(lab.node(2), disk_delay(500ms).writes().but_heartbeat());
   lab.node(2).sh("xfs_io -c 'pwrite -S 0x62 0 64k' /mnt/f");

@@ -75,13 +75,13 @@ class LockstepWorkload {
       lab_.hub().wait(fmt::format("{} to answer \"{}\"", participant.name, final_prefix), Deadline::in(120s),
                       [&] {
                         const std::lock_guard lock(mutex_);
-                        if (participant.replies.empty()) return Seen{false, "no answer"};
+                        if (participant.replies.empty()) return PredicateResult{false, "no answer"};
                         line = participant.replies.front();
                         participant.replies.pop_front();
-                        return Seen{true, line};
+                        return PredicateResult{true, line};
                       });
       if (line.starts_with(final_prefix)) return line.substr(final_prefix.size());
-      lab_.fail_by_data(participant.name + " " + line + recent_steps(line));
+      lab_.fail_with_data_corruption(participant.name + " " + line + recent_steps(line));
       mismatch_ = true;
     }
   }
@@ -106,7 +106,7 @@ class LockstepWorkload {
   std::vector<std::unique_ptr<Participant>> participants_;
 };
 
-void take_turns(Lab& lab, const UsedDisk& disk, int steps, uint64_t seed) {
+void run_lockstep_workload(Lab& lab, const UsedDisk& disk, int steps, uint64_t seed) {
   mount_used_disk(lab, disk);
   LockstepWorkload(lab, disk.cluster, seed).run(steps);
 }
@@ -117,37 +117,38 @@ LAB_CASE(
         "every change that one node makes to a file, its clones, names and attributes is visible on the other nodes immediately")) {
   // The seed is fixed, because this case is part of the quick test selection, whose result must not depend on
   // chance.
-  take_turns(lab, {.cluster = 16384}, 300, 1);
+  run_lockstep_workload(lab, {.cluster = 16384}, 300, 1);
 }
 
 LAB_CASE(
     SharedFiles, NodesTakeTurns, OnFileSystem("ocfs2"), Nightly(), Until(Ready::o2cb),
     Guards(
         "every node sees exactly the changes that the other nodes make to files, with random steps that differ between runs")) {
-  take_turns(lab, {}, 400, lab.seed());
+  run_lockstep_workload(lab, {}, 400, lab.seed());
 }
 
 LAB_CASE(
     SharedFiles, NodesTakeTurnsOnLargeClusters, OnFileSystem("ocfs2"), Nightly(), Until(Ready::o2cb),
     Guards(
         "with clusters of 1 MiB, a write or clone of part of a cluster leaves the rest unchanged and never exposes stale data")) {
-  take_turns(lab, {.cluster = 1 << 20, .mount_options = "localalloc=2"}, 100, lab.seed());
+  run_lockstep_workload(lab, {.cluster = 1 << 20, .mount_options = "localalloc=2"}, 100, lab.seed());
 }
 
 LAB_CASE(
     SharedFiles, NodesTakeTurnsOnSmallBlocks, OnFileSystem("ocfs2"), Nightly(), Until(Ready::o2cb),
     Guards("nodes see exactly what the others do to files, with blocks of 512 bytes in clusters of 32 KiB")) {
-  take_turns(lab, {.block = 512, .cluster = 32768}, 400, lab.seed());
+  run_lockstep_workload(lab, {.block = 512, .cluster = 32768}, 400, lab.seed());
 }
 
 LAB_CASE(SharedFiles, NodesTakeTurnsWithChecksums, OnFileSystem("ocfs2"), Nightly(), Until(Ready::o2cb),
          Guards("nodes see exactly what the others do to files, with metaecc and blocks of 1 KiB")) {
-  take_turns(lab, {.block = 1024, .features = "refcount,metaecc"}, 400, lab.seed());
+  run_lockstep_workload(lab, {.block = 1024, .features = "refcount,metaecc"}, 400, lab.seed());
 }
 
 LAB_CASE(SharedFiles, NodesTakeTurnsWithWriteback, OnFileSystem("ocfs2"), Nightly(), Until(Ready::o2cb),
          Guards("nodes see exactly what the others do to files, with data=writeback and blocks of 2 KiB")) {
-  take_turns(lab, {.block = 2048, .cluster = 8192, .mount_options = "data=writeback"}, 400, lab.seed());
+  run_lockstep_workload(lab, {.block = 2048, .cluster = 8192, .mount_options = "data=writeback"}, 400,
+                        lab.seed());
 }
 
 }  // namespace shared_files_cases

@@ -7,21 +7,21 @@
 namespace o2lab {
 namespace shared_names_cases {
 
-constexpr int kNames = 120;
+constexpr int kContendedFileNameCount = 120;
 
 /// Makes all nodes operate on the same file names at the same time. Returns one string per node, with a 1 for
 /// each name on which the node's operation succeeded and a 0 for the other names.
-std::vector<std::string> race(Lab& lab, const std::string& option = "") {
+std::vector<std::string> race_nodes_for_file_names(Lab& lab, const std::string& option = "") {
   std::vector<std::unique_ptr<RemoteProcess>> racers;
   for (Node* node : lab.nodes())
-    racers.push_back(node->start(
-        fmt::format("exec o2work race /mnt/race --count {} --node {} {}", kNames, node->number(), option),
-        [&lab](const StampedLine&) { lab.hub().notify(); }));
+    racers.push_back(node->start(fmt::format("exec o2work race /mnt/race --count {} --node {} {}",
+                                             kContendedFileNameCount, node->number(), option),
+                                 [&lab](const StampedLine&) { lab.hub().notify(); }));
   // The nodes proceed in lockstep, because a node that is ahead would win every name without a race.
-  for (size_t name = 0; name < kNames; ++name) {
+  for (size_t name = 0; name < kContendedFileNameCount; ++name) {
     for (const auto& racer : racers)
       lab.wait_until(fmt::format("all nodes to be ready for name {}", name), 60s, [&] {
-        return Seen{racer->lines().size() > name || !racer->running(), "one is not"};
+        return PredicateResult{racer->lines().size() > name || !racer->running(), "one is not"};
       });
     for (const auto& racer : racers) racer->write("\n");
   }
@@ -35,13 +35,13 @@ std::vector<std::string> race(Lab& lab, const std::string& option = "") {
 
 /// Returns the number of the winning node for each name, such as "1213…". Fails the case unless each name has
 /// exactly one winner.
-std::string winners(Lab& lab, const std::vector<std::string>& results) {
-  std::string out(kNames, '-');
-  for (int name = 0; name < kNames; ++name) {
+std::string winning_node_per_name(Lab& lab, const std::vector<std::string>& results) {
+  std::string out(kContendedFileNameCount, '-');
+  for (int name = 0; name < kContendedFileNameCount; ++name) {
     int count = 0;
     for (size_t node = 0; node < results.size(); ++node)
       if (results[node].at(name) == '1') out[name] = static_cast<char>('1' + node), ++count;
-    if (count != 1) lab.fail_by_data(fmt::format("{} nodes got name {}", count, name));
+    if (count != 1) lab.fail_with_data_corruption(fmt::format("{} nodes got name {}", count, name));
   }
   return out;
 }
@@ -51,17 +51,20 @@ LAB_CASE(
     Guards(
         "when several nodes create or remove the same file, directory, hard link or symlink at once, exactly one succeeds, and all nodes see its result")) {
   lab.node(1).sh("mkdir /mnt/race");
-  const std::string made = winners(lab, race(lab));
+  const std::string made = winning_node_per_name(lab, race_nodes_for_file_names(lab));
   for (Node* node : lab.nodes()) {
-    std::string seen = node->sh(fmt::format("o2work race /mnt/race --look --count {}", kNames), 120s);
+    std::string seen =
+        node->sh(fmt::format("o2work race /mnt/race --look --count {}", kContendedFileNameCount), 120s);
     std::erase(seen, '\n');
     expect_same_data(lab, seen, made, "makers of the names as " + node->name() + " sees them");
   }
-  winners(lab, race(lab, "--remove"));
+  winning_node_per_name(lab, race_nodes_for_file_names(lab, "--remove"));
   for (Node* node : lab.nodes()) {
-    std::string seen = node->sh(fmt::format("o2work race /mnt/race --look --count {}", kNames), 120s);
+    std::string seen =
+        node->sh(fmt::format("o2work race /mnt/race --look --count {}", kContendedFileNameCount), 120s);
     std::erase(seen, '\n');
-    expect_same_data(lab, seen, std::string(kNames, '-'), "what is left as " + node->name() + " sees it");
+    expect_same_data(lab, seen, std::string(kContendedFileNameCount, '-'),
+                     "what is left as " + node->name() + " sees it");
   }
 }
 
@@ -74,7 +77,7 @@ LAB_CASE(
   const auto changer =
       lab.node(2).start("exec o2work listing /mnt/list --stay 300 --make 250 --node 2 --length 10");
   lab.wait_until("node 2 to have made the names", 60s, [&] {
-    return Seen{!changer->lines().empty(), "not yet"};
+    return PredicateResult{!changer->lines().empty(), "not yet"};
   });
   const auto lister = lab.node(1).start("exec o2work listing /mnt/list --stay 300");
   lab.let_pass("node 1 lists the directory while node 2 changes it", 10s);

@@ -9,9 +9,9 @@ namespace o2lab {
 namespace space_recovery_cases {
 
 /// A two-node scenario in which node 2 deletes files and dies before it has flushed its truncate log.
-class DeathAfterDelete {
+class NodeDeathAfterFileDeletion {
  public:
-  explicit DeathAfterDelete(Lab& lab) : lab_(lab), node_(lab.node(2)) {
+  explicit NodeDeathAfterFileDeletion(Lab& lab) : lab_(lab), node_(lab.node(2)) {
     lab.node(1).sh("echo 1 >/sys/kernel/tracing/events/ocfs2/ocfs2_truncate_log_recovery_num/enable");
     write_files();
     node_.sh("rm /mnt/big*");
@@ -43,8 +43,8 @@ class DeathAfterDelete {
   void expect_all_free() {
     lab_.wait_until("the space of the deleted files to be free", 30s, [&] {
       const int64_t now = free_blocks();
-      return Seen{now == initial_free_blocks_,
-                  fmt::format("{} blocks are free, {} were", now, initial_free_blocks_)};
+      return PredicateResult{now == initial_free_blocks_,
+                             fmt::format("{} blocks are free, {} were", now, initial_free_blocks_)};
     });
   }
   int64_t free_blocks() { return std::stoll(lab_.node(1).sh("sync; stat -f -c %f /mnt")); }
@@ -61,7 +61,7 @@ class DeathAfterDelete {
     const auto deleting = node_.start("cd /mnt && rm big* && echo deleted >last && sync last " +
                                       extra_command + " && echo done && while :; do :; done");
     lab_.wait_until("node 2 to delete its files", 30s, [&] {
-      return Seen{!deleting->lines().empty(), "it has not"};
+      return PredicateResult{!deleting->lines().empty(), "it has not"};
     });
     lab_.kill(node_);
     return before;
@@ -76,7 +76,7 @@ LAB_CASE(
     SpaceRecovery, DeletedRightBeforeTheDeath, OnStack("o2cb"), Nodes(2),
     Guards(
         "space that a dead node was about to free is freed exactly once: the survivor can fill the volume, and the node does not free that space again when it returns")) {
-  DeathAfterDelete scenario(lab);
+  NodeDeathAfterFileDeletion scenario(lab);
   scenario.kill_with_log_in_journal();
   scenario.expect_all_free();
   lab.step("fill the volume");
@@ -93,7 +93,7 @@ LAB_CASE(
     SpaceRecovery, DeletedBeforeEachOfTwoDeaths, OnStack("o2cb"), Nightly(), Nodes(2),
     Guards(
         "space that a dead node was about to free is freed, also when its survivor recovers it for the second time")) {
-  DeathAfterDelete scenario(lab);
+  NodeDeathAfterFileDeletion scenario(lab);
   scenario.kill_with_log_on_disk();
   scenario.expect_all_free();
   restart_and_mount(lab, 2);
@@ -106,7 +106,7 @@ LAB_CASE(
     Guards(
         "a node gets the slot of a dead node only after that slot is recovered, and sees everything that the dead node had written")) {
   for (const int node : {1, 2}) lab.o2cb().mount(lab.node(node));
-  EXPECT_EQ(failed_mount(lab, lab.node(3)), "EINVAL") << "with both slots taken";
+  EXPECT_EQ(try_mount_volume(lab, lab.node(3)), "EINVAL") << "with both slots taken";
   const auto writer = lab.append(lab.node(2), "/mnt/log2");
   writer->wait_for(20, 60s);
   const size_t before = lab.events().position();
@@ -121,7 +121,7 @@ LAB_CASE(
   mounting->wait(Deadline::in(60s)).check();
   lab.check_appended(lab.node(3), *writer);
   lab.restart(lab.node(2));
-  EXPECT_EQ(failed_mount(lab, lab.node(2)), "EINVAL") << "node 3 has its slot";
+  EXPECT_EQ(try_mount_volume(lab, lab.node(2)), "EINVAL") << "node 3 has its slot";
 }
 
 void mount_with_quotas(Node& node) {
@@ -133,7 +133,7 @@ void write_file_for_user(Node& node, const std::string& file, int mib, int user)
 }
 
 /// Kills node 2 and expects the quota usage `used`, which maps each user ID to KiB and number of files.
-void kill_and_expect_quotas(Lab& lab, const std::map<int, std::pair<int, int>>& used) {
+void kill_node_and_expect_quota_usage(Lab& lab, const std::map<int, std::pair<int, int>>& used) {
   const size_t before = lab.events().position();
   lab.kill(lab.node(2));
   lab.wait_event("node 1 to recover the quotas of node 2", before, recovery_latest(lab) + 30s,
@@ -145,7 +145,7 @@ void kill_and_expect_quotas(Lab& lab, const std::map<int, std::pair<int, int>>& 
     lab.wait_until(fmt::format("user {} to have {} KiB in {} files", user, kib, files), 20s, [&] {
       const std::string now =
           lab.node(1).sh(fmt::format("set -- $(repquota -u -n /mnt | grep '^#{} '); echo -n $3 $6", user));
-      return Seen{now == expected, now};
+      return PredicateResult{now == expected, now};
     });
   }
 }
@@ -159,7 +159,7 @@ LAB_CASE(SpaceRecovery, QuotasOfTheDead, Nodes(2), Until(Ready::heartbeat),
   write_file_for_user(lab.node(1), "other", 1, 1002);
   write_file_for_user(lab.node(2), "new", 2, 1001);
   lab.node(2).sh("rm /mnt/deleted; sync");
-  kill_and_expect_quotas(lab, {{1001, {5120, 2}}, {1002, {1024, 1}}});
+  kill_node_and_expect_quota_usage(lab, {{1001, {5120, 2}}, {1002, {1024, 1}}});
 }
 
 LAB_CASE(SpaceRecovery, QuotasAfterTwoDeaths, Nightly(), Nodes(2), Until(Ready::heartbeat),
@@ -167,11 +167,11 @@ LAB_CASE(SpaceRecovery, QuotasAfterTwoDeaths, Nightly(), Nodes(2), Until(Ready::
          Guards("quotas count the writes of a dead node exactly once, even if the node dies a second time")) {
   for (Node* node : lab.nodes()) mount_with_quotas(*node);
   write_file_for_user(lab.node(2), "first", 2, 1001);
-  kill_and_expect_quotas(lab, {{1001, {2048, 1}}});
+  kill_node_and_expect_quota_usage(lab, {{1001, {2048, 1}}});
   lab.restart(lab.node(2));
   mount_with_quotas(lab.node(2));
   write_file_for_user(lab.node(2), "second", 1, 1001);
-  kill_and_expect_quotas(lab, {{1001, {3072, 2}}});
+  kill_node_and_expect_quota_usage(lab, {{1001, {3072, 2}}});
 }
 
 }  // namespace space_recovery_cases

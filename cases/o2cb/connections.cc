@@ -50,7 +50,7 @@ size_t count_connection_events(Lab& lab, size_t position, int node, const std::s
   return lab.events()
       .since(position,
              [&](const Event& e) {
-               return (node == 0 || e.node == node) && e.is(event_type::kConnection) &&
+               return (node == 0 || e.node == node) && e.is(event_type::kO2netConnectionChanged) &&
                       e.fields.value("event", "") == name;
              })
       .size();
@@ -60,12 +60,12 @@ size_t count_connection_events(Lab& lab, size_t position, int node, const std::s
 void wait_no_idle_connection(Lab& lab, size_t position) {
   lab.wait_until("all nodes to hear each other", 10s, [&] {
     std::map<std::pair<int, std::string>, std::string> last;
-    for (const Event& event :
-         lab.events().since(position, [](const Event& e) { return e.is(event_type::kConnection); })) {
+    for (const Event& event : lab.events().since(
+             position, [](const Event& e) { return e.is(event_type::kO2netConnectionChanged); })) {
       const std::string name = event.fields.value("event", "");
       if (name == "idle" || name == "recovered") last[{event.node, event.fields.value("node", "")}] = name;
     }
-    Seen seen{true, ""};
+    PredicateResult seen{true, ""};
     for (const auto& [pair, name] : last) {
       if (name == "recovered") continue;
       seen.done = false;
@@ -78,7 +78,7 @@ void wait_no_idle_connection(Lab& lab, size_t position) {
 
 /// Returns all quorum decisions on the consoles since `position`, sorted by node, such as "1: not fencing
 /// this node, …; ".
-std::string decisions(Lab& lab, size_t position) {
+std::string logged_quorum_decisions(Lab& lab, size_t position) {
   std::multimap<int, std::string> by_node;
   for (const Event& event :
        lab.events().since(position, [](const Event& e) { return e.is(event_type::kQuorumDecisionLine); }))
@@ -122,7 +122,7 @@ LAB_CASE(
       fmt::format("{} rounds, {} idle reports", rounds, count_connection_events(lab, before, 0, "idle")));
   EXPECT_GE(count_connection_events(lab, before, 0, "idle"), 10u) << "the cuts were too short to be noticed";
   EXPECT_EQ(count_connection_events(lab, before, 0, "down"), 0u) << "an idle connection was closed";
-  EXPECT_EQ(decisions(lab, before), "");
+  EXPECT_EQ(logged_quorum_decisions(lab, before), "");
   // If o2cb had missed a connection event, the next quorum decision would count the wrong number of nodes.
   const size_t last = lab.events().position();
   const Undo cut = lab.cut({2}, {3});
@@ -136,7 +136,7 @@ LAB_CASE(
 }
 
 /// Returns how often `observer` has reported its connection to `peer` as idle since `position`.
-size_t times_idle(Lab& lab, size_t position, int observer, int peer) {
+size_t count_idle_timeouts(Lab& lab, size_t position, int observer, int peer) {
   return lab.events()
       .since(position,
              [&](const Event& e) {
@@ -164,24 +164,24 @@ void set_timeouts(Lab& lab, const Topology& timeouts) {
 /// Waits until nodes 1 and 2 have a pending quorum decision. If a connection stays idle after a decision, the
 /// kernel marks another decision as pending, but nothing triggers that decision (qs_pending in
 /// fs/ocfs2/cluster/quorum.c).
-void leave_decision_pending(Lab& lab, const Topology& timeouts, size_t since) {
+void wait_for_pending_quorum_decision(Lab& lab, const Topology& timeouts, size_t since) {
   const std::string stay = "not fencing this node, heartbeating: 3, connected: 2, lowest: 1 ";
   const Duration decision = timeouts.quorum_decision_latest() + 2s;
   lab.wait_until("nodes 1 and 2 to decide", decision, [&] {
-    const std::string so_far = decisions(lab, since);
-    return Seen{so_far == "1: " + stay + "(reachable); 2: " + stay + "(unreachable); ", so_far};
+    const std::string so_far = logged_quorum_decisions(lab, since);
+    return PredicateResult{so_far == "1: " + stay + "(reachable); 2: " + stay + "(unreachable); ", so_far};
   });
   const bool traced = lab.node(1).run("test -d /sys/kernel/tracing/events/o2cb").ok();
   lab.wait_until("nodes 1 and 2 to report each other as idle again", timeouts.idle_timeout + 2s, [&] {
-    const size_t one = times_idle(lab, since, 1, 2), two = times_idle(lab, since, 2, 1);
-    return Seen{one >= 2 && two >= 2, fmt::format("{} and {} times", one, two)};
+    const size_t one = count_idle_timeouts(lab, since, 1, 2), two = count_idle_timeouts(lab, since, 2, 1);
+    return PredicateResult{one >= 2 && two >= 2, fmt::format("{} and {} times", one, two)};
   });
   const Duration delay = timeouts.still_up_delay() + timer_slack(timeouts.still_up_delay()) + 2s;
   if (!traced) return lab.let_pass("until the next decision is due", delay);
   lab.wait_until("the next decision to be due", delay, [&] {
     const size_t one = count_connection_events(lab, since, 1, "still_up"),
                  two = count_connection_events(lab, since, 2, "still_up");
-    return Seen{one >= 2 && two >= 2, fmt::format("{} and {} times", one, two)};
+    return PredicateResult{one >= 2 && two >= 2, fmt::format("{} and {} times", one, two)};
   });
 }
 
@@ -196,21 +196,21 @@ LAB_CASE(
   lab.o2cb().start_heartbeat_everywhere(lab.nodes());
   const size_t before = lab.events().position();
   const Undo cut = lab.cut({1}, {2});
-  leave_decision_pending(lab, timeouts, before);
+  wait_for_pending_quorum_decision(lab, timeouts, before);
   const size_t due = lab.events().position();
   lab.kill(lab.node(3));
   lab.o2cb().wait_live(lab.nodes({1, 2}), {1, 2}, Deadline::in(timeouts.dead_latest() + 10s));
   for (const int node : {1, 2})
-    ASSERT_EQ(times_idle(lab, due, node, 3), 0u)
+    ASSERT_EQ(count_idle_timeouts(lab, due, node, 3), 0u)
         << "the connection to node 3 went idle before node 3 was declared dead";
   lab.let_pass("time for a quorum decision", 3s);
-  EXPECT_EQ(decisions(lab, due), "");
+  EXPECT_EQ(logged_quorum_decisions(lab, due), "");
 }
 
 /// A process that creates and removes one membership link in a loop. Every call must return.
-class LinkToggler {
+class MembershipLinkToggler {
  public:
-  LinkToggler(Lab& lab, Node& node, const std::string& region, int target, int seed)
+  MembershipLinkToggler(Lab& lab, Node& node, const std::string& region, int target, int seed)
       : hub_(lab.hub()), name_(fmt::format("{}, node {} in region {}", node.name(), target, region)) {
     const std::string cluster = o2cb_script::cluster_dir(lab.topology());
     // The membership link exists most of the time in heartbeat region A and rarely in region B. The node is
@@ -265,7 +265,7 @@ class LinkToggler {
   std::unique_ptr<RemoteProcess> process_;  // Declared last, because its thread uses the members above.
 };
 
-using LinkTogglers = std::vector<std::unique_ptr<LinkToggler>>;
+using LinkTogglers = std::vector<std::unique_ptr<MembershipLinkToggler>>;
 
 /// Prints the stacks of blocked tasks on the console.
 void show_blocked_tasks(Lab& lab) {
@@ -274,7 +274,8 @@ void show_blocked_tasks(Lab& lab) {
 
 /// Lets the processes that create and remove membership links run for `time`. Fails the case if one of their
 /// configfs calls has failed or hangs.
-void run_and_check(Lab& lab, const LinkTogglers& togglers, const std::string& step, Duration time) {
+void let_togglers_run_and_check_them(Lab& lab, const LinkTogglers& togglers, const std::string& step,
+                                     Duration time) {
   lab.let_pass(step, time);
   try {
     for (const auto& toggler : togglers) toggler->check();
@@ -286,23 +287,23 @@ void run_and_check(Lab& lab, const LinkTogglers& togglers, const std::string& st
 
 /// Injects one randomly chosen network fault: a reset of the TCP connection, an interface that goes down, or
 /// a cut network link.
-void disturb(Lab& lab, const LinkTogglers& togglers, Random& random) {
+void inject_random_network_fault(Lab& lab, const LinkTogglers& togglers, Random& random) {
   const int one = 1 + random.below(2);
   const Duration time = random.between(100ms, 2 * kIdleTimeout);
   switch (random.below(4)) {
     case 0: {
       const Undo reset = lab.reset_connections(one, 3 - one);
-      return run_and_check(lab, togglers, "connections are reset", time / 2);
+      return let_togglers_run_and_check_them(lab, togglers, "connections are reset", time / 2);
     }
     case 1: {
       const std::string set = "ip link set dev $(ip -o link | awk -F': ' '/52:54:00:cc/ { print $2 }') ";
       lab.node(one).sh(set + "down");
       const Undo up([&, set] { lab.node(one).sh(set + "up"); });
-      return run_and_check(lab, togglers, "an interface is down", time);
+      return let_togglers_run_and_check_them(lab, togglers, "an interface is down", time);
     }
     default: {
       const Undo cut = lab.cut({1}, {2});
-      return run_and_check(lab, togglers, "a link is cut", time);
+      return let_togglers_run_and_check_them(lab, togglers, "a link is cut", time);
     }
   }
 }
@@ -321,13 +322,15 @@ LAB_CASE(
   for (Node* node : lab.nodes())
     for (const char* name : {"A", "B"})
       for (const int target : {1, 2})
-        togglers.push_back(std::make_unique<LinkToggler>(lab, *node, name, target, random.below(32768)));
+        togglers.push_back(
+            std::make_unique<MembershipLinkToggler>(lab, *node, name, target, random.below(32768)));
   const TimePoint end = Clock::now() + 30s;
   while (Clock::now() < end) {
-    disturb(lab, togglers, random);
-    run_and_check(lab, togglers, "the network works normally", random.between(200ms, 2 * kIdleTimeout));
+    inject_random_network_fault(lab, togglers, random);
+    let_togglers_run_and_check_them(lab, togglers, "the network works normally",
+                                    random.between(200ms, 2 * kIdleTimeout));
   }
-  for (Node* node : lab.nodes()) node->sh(fmt::format("touch {}", LinkToggler::kStop));
+  for (Node* node : lab.nodes()) node->sh(fmt::format("touch {}", MembershipLinkToggler::kStop));
   int calls = 0;
   for (const auto& toggler : togglers) {
     toggler->wait_end();

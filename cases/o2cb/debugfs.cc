@@ -14,12 +14,12 @@ namespace debugfs_cases {
 
 constexpr const char* kDebugfs = "/sys/kernel/debug/";
 
-std::string read(Node& node, const std::string& file) {
+std::string read_debugfs_file(Node& node, const std::string& file) {
   return node.sh("cat " + (kDebugfs + file));
 }
 
 /// Formats a node list as the kernel does, such as "1 2 3 \n".
-std::string kernel_node_list(const NodeSet& nodes) {
+std::string format_nodes_like_kernel(const NodeSet& nodes) {
   std::string out;
   for (const int node : nodes) out += fmt::format("{} ", node);
   return out + "\n";
@@ -27,9 +27,9 @@ std::string kernel_node_list(const NodeSet& nodes) {
 
 /// Returns the connections in o2net/sock_containers, sorted, such as "10.77.0.1 - 10.77.0.2 node2 ok, …". The
 /// ports are omitted, because either end may have opened the connection.
-std::string sockets(Node& node) {
+std::string list_o2net_connections(Node& node) {
   std::vector<std::string> found;
-  std::istringstream lines(read(node, "o2net/sock_containers"));
+  std::istringstream lines(read_debugfs_file(node, "o2net/sock_containers"));
   std::string endpoints;
   for (std::string line; std::getline(lines, line);) {
     char from[64] = "", to[64] = "", name[64] = "";
@@ -49,7 +49,7 @@ std::string sockets(Node& node) {
 /// offending line.
 std::string peers_with_traffic(Node& node) {
   NodeSet peers;
-  std::istringstream lines(read(node, "o2net/stats"));
+  std::istringstream lines(read_debugfs_file(node, "o2net/stats"));
   for (std::string line; std::getline(lines, line);) {
     unsigned version = 0, peer = 0;
     unsigned long sent = 0, received = 0;
@@ -63,9 +63,9 @@ std::string peers_with_traffic(Node& node) {
 
 /// Returns the lock owners in o2dlm/UUID/locking_state, or "bad: " and the line of a lock without a name or
 /// an owner.
-std::string owners(Node& node, const std::string& domain) {
+std::string list_lock_owners(Node& node, const std::string& domain) {
   NodeSet owners;
-  std::istringstream lines(read(node, fmt::format("o2dlm/{}/locking_state", domain)));
+  std::istringstream lines(read_debugfs_file(node, fmt::format("o2dlm/{}/locking_state", domain)));
   std::string name;
   for (std::string line; std::getline(lines, line);) {
     if (line.rfind("NAME:", 0) == 0) name = line.substr(5);
@@ -79,19 +79,19 @@ std::string owners(Node& node, const std::string& domain) {
   return text_of(owners);
 }
 
-void wait_text(Lab& lab, const std::string& what, const std::string& wanted,
-               const std::function<std::string()>& now) {
+void wait_for_expected_text(Lab& lab, const std::string& what, const std::string& wanted,
+                            const std::function<std::string()>& now) {
   lab.hub().wait(
       what, Deadline::in(lab.topology().dead_latest() + 20s),
       [&] {
         const std::string seen = now();
-        return Seen{seen == wanted, seen};
+        return PredicateResult{seen == wanted, seen};
       },
       250ms, WaitHub::Ask::polled);
 }
 
 /// Checks the debugfs lists on `node` while the nodes in `all` have the volume mounted.
-void check_lists(Lab& lab, Node& node, const NodeSet& all) {
+void check_debugfs_lists(Lab& lab, Node& node, const NodeSet& all) {
   const std::string uuid = lab.o2cb().uuid();
   NodeSet peers = all;
   peers.erase(node.number());
@@ -99,39 +99,41 @@ void check_lists(Lab& lab, Node& node, const NodeSet& all) {
   for (const int peer : peers)
     connections += fmt::format("{}{} - {} node{} ok", connections.empty() ? "" : ", ",
                                o2cb_script::address(node.number()), o2cb_script::address(peer), peer);
-  EXPECT_EQ(read(node, "o2hb/livenodes"), kernel_node_list(all)) << node.name();
-  EXPECT_EQ(read(node, "o2hb/" + uuid + "/livenodes"), kernel_node_list(all)) << node.name();
-  EXPECT_EQ(read(node, "o2hb/" + uuid + "/pinned"), "1\n") << node.name();
-  EXPECT_EQ(read(node, "o2net/connected_nodes"), kernel_node_list(peers)) << node.name();
-  wait_text(lab, node.name() + " to list its connections", connections, [&] { return sockets(node); });
+  EXPECT_EQ(read_debugfs_file(node, "o2hb/livenodes"), format_nodes_like_kernel(all)) << node.name();
+  EXPECT_EQ(read_debugfs_file(node, "o2hb/" + uuid + "/livenodes"), format_nodes_like_kernel(all))
+      << node.name();
+  EXPECT_EQ(read_debugfs_file(node, "o2hb/" + uuid + "/pinned"), "1\n") << node.name();
+  EXPECT_EQ(read_debugfs_file(node, "o2net/connected_nodes"), format_nodes_like_kernel(peers)) << node.name();
+  wait_for_expected_text(lab, node.name() + " to list its connections", connections,
+                         [&] { return list_o2net_connections(node); });
   EXPECT_EQ(peers_with_traffic(node), text_of(peers)) << node.name();
-  wait_text(lab, node.name() + " to have no message in flight", "",
-            [&] { return read(node, "o2net/send_tracking"); });
+  wait_for_expected_text(lab, node.name() + " to have no message in flight", "",
+                         [&] { return read_debugfs_file(node, "o2net/send_tracking"); });
 }
 
 /// Makes every node create a file and then write to all files. Every node then owns some locks and knows all
 /// of them.
-void work_everywhere(Lab& lab) {
+void write_files_on_all_nodes(Lab& lab) {
   for (Node* node : lab.survivors()) node->sh("echo made > /mnt/$(hostname) && sync /mnt/$(hostname)");
   for (Node* node : lab.survivors()) node->sh("for f in /mnt/node*; do echo used >> $f && sync $f; done");
 }
 
 /// Checks the debugfs files with three nodes, kills node 3, and checks the files again. The callback
 /// `declare_dead` must return once the survivors know that node 3 is dead.
-void check_lists_across_death(Lab& lab, const std::function<void()>& declare_dead) {
+void check_debugfs_before_and_after_node_death(Lab& lab, const std::function<void()>& declare_dead) {
   const std::string uuid = lab.o2cb().uuid();
-  work_everywhere(lab);
+  write_files_on_all_nodes(lab);
   for (Node* node : lab.nodes()) {
-    check_lists(lab, *node, {1, 2, 3});
-    EXPECT_EQ(owners(*node, uuid), "1 2 3") << node->name();
+    check_debugfs_lists(lab, *node, {1, 2, 3});
+    EXPECT_EQ(list_lock_owners(*node, uuid), "1 2 3") << node->name();
   }
   lab.step("node 3 dies");
   lab.kill(lab.node(3));
   declare_dead();
   for (Node* node : lab.survivors()) {
-    wait_text(lab, node->name() + " to list a new owner for the locks of node 3", "1 2",
-              [&] { return owners(*node, uuid); });
-    check_lists(lab, *node, {1, 2});
+    wait_for_expected_text(lab, node->name() + " to list a new owner for the locks of node 3", "1 2",
+                           [&] { return list_lock_owners(*node, uuid); });
+    check_debugfs_lists(lab, *node, {1, 2});
   }
 }
 
@@ -141,11 +143,12 @@ LAB_CASE(
         "with disk heartbeat, debugfs lists exactly the live nodes, their connections and the lock owners, before and after a node dies")) {
   Node& node = lab.node(1);
   const std::string uuid = lab.o2cb().uuid();
-  const int elapsed = std::stoi(read(node, "o2hb/" + uuid + "/elapsed_time_in_ms"));
+  const int elapsed = std::stoi(read_debugfs_file(node, "o2hb/" + uuid + "/elapsed_time_in_ms"));
   EXPECT_LE(elapsed, lab.topology().write_timeout_latest() / 1ms) << "ms since the last heartbeat write";
   for (const char* of_global_heartbeat : {"live_regions", "quorum_regions", "failed_regions"})
-    EXPECT_EQ(read(node, std::string("o2hb/") + of_global_heartbeat), "\n") << of_global_heartbeat;
-  check_lists_across_death(lab, [&] {
+    EXPECT_EQ(read_debugfs_file(node, std::string("o2hb/") + of_global_heartbeat), "\n")
+        << of_global_heartbeat;
+  check_debugfs_before_and_after_node_death(lab, [&] {
     lab.o2cb().wait_live(lab.survivors(), {1, 2}, Deadline::in(lab.topology().dead_latest() + 10s));
   });
 }
@@ -154,7 +157,7 @@ LAB_CASE(
     Debugfs, ListsAreRightInUserMode, UserMode(), Part("10"),
     Guards(
         "in user mode, debugfs lists exactly the linked nodes, their connections and the lock owners, before and after a node dies")) {
-  check_lists_across_death(lab, [&] {
+  check_debugfs_before_and_after_node_death(lab, [&] {
     for (Node* node : lab.survivors())
       EXPECT_EQ(lab.region(*node, lab.o2cb().uuid()).unlink(3),
                 fmt::format("ok, {} 3 down, global 3 down", lab.o2cb().uuid()));
@@ -162,9 +165,10 @@ LAB_CASE(
 }
 
 /// Returns whether the regions of volumes 0 and 1 are pinned, such as "1 0".
-std::string pins(Lab& lab, Node& node) {
+std::string regions_pinned_flags(Lab& lab, Node& node) {
   std::string out;
-  for (const int volume : {0, 1}) out += read(node, fmt::format("o2hb/{}/pinned", lab.o2cb().uuid(volume)));
+  for (const int volume : {0, 1})
+    out += read_debugfs_file(node, fmt::format("o2hb/{}/pinned", lab.o2cb().uuid(volume)));
   return fmt::format("{} {}", out.at(0), out.at(2));
 }
 
@@ -172,17 +176,17 @@ std::string pins(Lab& lab, Node& node) {
 void expect_mount_pins_region(Lab& lab) {
   Node& node = lab.node(1);
   const std::string dir = o2cb_script::cluster_dir(lab.topology()) + "/heartbeat/" + lab.o2cb().uuid(0);
-  EXPECT_EQ(pins(lab, node), "0 0");
+  EXPECT_EQ(regions_pinned_flags(lab, node), "0 0");
   lab.o2cb().mount(node, 0);
-  EXPECT_EQ(pins(lab, node), "1 0");
+  EXPECT_EQ(regions_pinned_flags(lab, node), "1 0");
   EXPECT_EQ(lab.calls(node).rmdir(dir), "EBUSY");
   lab.o2cb().mount(node, 1);
-  EXPECT_EQ(pins(lab, node), "1 1");
+  EXPECT_EQ(regions_pinned_flags(lab, node), "1 1");
   lab.o2cb().umount(node, 0);
-  EXPECT_EQ(pins(lab, node), "0 1");
+  EXPECT_EQ(regions_pinned_flags(lab, node), "0 1");
   lab.o2cb().umount(node, 1);
-  EXPECT_EQ(pins(lab, node), "0 0");
-  EXPECT_EQ(pins(lab, lab.node(2)), "0 0") << "the mount on node 1 pinned a region on node 2";
+  EXPECT_EQ(regions_pinned_flags(lab, node), "0 0");
+  EXPECT_EQ(regions_pinned_flags(lab, lab.node(2)), "0 0") << "the mount on node 1 pinned a region on node 2";
 }
 
 LAB_CASE(
@@ -204,9 +208,9 @@ LAB_CASE(
 }
 
 /// Returns the process, node and message type of every entry in o2net/send_tracking, such as "mkdir 2 500, ".
-std::string tracked_messages(Node& node) {
+std::string list_o2net_messages_in_flight(Node& node) {
   std::string out;
-  std::istringstream lines(read(node, "o2net/send_tracking"));
+  std::istringstream lines(read_debugfs_file(node, "o2net/send_tracking"));
   for (std::string line; std::getline(lines, line);) {
     char value[64] = "";
     for (const char* wanted : {" process name: %63s", " node: %63s"})
@@ -230,13 +234,14 @@ LAB_CASE(
     lab.hub().wait(
         "mkdir to wait for node 2", Deadline::in(15s),
         [&] {
-          const std::string now = tracked_messages(node);
-          return Seen{now.find("mkdir 2 500, ") != std::string::npos, now};
+          const std::string now = list_o2net_messages_in_flight(node);
+          return PredicateResult{now.find("mkdir 2 500, ") != std::string::npos, now};
         },
         250ms, WaitHub::Ask::polled);
   }
   maker->wait(Deadline::in(30s)).check();
-  wait_text(lab, "send_tracking to be empty", "", [&] { return read(node, "o2net/send_tracking"); });
+  wait_for_expected_text(lab, "send_tracking to be empty", "",
+                         [&] { return read_debugfs_file(node, "o2net/send_tracking"); });
   EXPECT_EQ(lab.node(2).sh("ls /mnt | grep made"), "made-while-cut-off\n");
 }
 
@@ -248,19 +253,19 @@ LAB_CASE(Debugfs, ListsOfO2netAreReadInSilence, OnStack("o2cb"), Nightly(), Node
   for (Node* node : lab.nodes()) {
     const std::string before = node->sh(count_warnings);
     for (const char* file : {"sock_containers", "stats", "send_tracking"})
-      read(*node, std::string("o2net/") + file);
+      read_debugfs_file(*node, std::string("o2net/") + file);
     EXPECT_EQ(node->sh(count_warnings), before) << node->name();
   }
 }
 
 /// The processes that read debugfs in a loop stop when this file exists on their node.
-constexpr const char* kStopReading = "/run/stop-reading";
+constexpr const char* kStopReadingFlagFile = "/run/stop-reading";
 
 /// A process that reads all debugfs lists on a node in a loop, and prints the lines that match no known
 /// format.
-class Reader {
+class DebugfsReaderProcess {
  public:
-  explicit Reader(Node& node) : node_(node) {
+  explicit DebugfsReaderProcess(Node& node) : node_(node) {
     process_ = node.start(fmt::format(
         "exec bash -c 'cd {}\n"
         "while [ ! -e {} ]; do\n"
@@ -271,16 +276,16 @@ class Reader {
         "  cat o2hb/*/pinned o2dlm/*/dlm_state o2dlm/*/mle_state o2dlm/*/purge_list >/dev/null\n"
         "  echo round\n"
         "done 2>/dev/null'",  // files disappear with their region or domain
-        kDebugfs, kStopReading));
+        kDebugfs, kStopReadingFlagFile));
   }
 
   bool read_enough() const { return process_->lines().size() >= 10; }
 
   /// Stops the reader, and fails the case for each line that matches no known format.
   void stop() {
-    node_.sh(fmt::format("touch {}", kStopReading));
+    node_.sh(fmt::format("touch {}", kStopReadingFlagFile));
     process_->wait(Deadline::in(30s));
-    node_.sh(fmt::format("rm {}", kStopReading));
+    node_.sh(fmt::format("rm {}", kStopReadingFlagFile));
     for (const StampedLine& line : process_->lines()) {
       if (line.text != "round") {
         ADD_FAILURE() << node_.name() << " read: " << line.text;
@@ -297,10 +302,10 @@ LAB_CASE(
     Debugfs, ListsAreReadWhileVolumesComeAndGo, Nightly(), Nodes(2), Until(Ready::heartbeat), FromPart("01"),
     Guards(
         "with disk heartbeat, the debugfs files stay readable and well-formed while nodes mount, unmount and connect")) {
-  Reader first(lab.node(1)), second(lab.node(2));
+  DebugfsReaderProcess first(lab.node(1)), second(lab.node(2));
   for (int round = 0; round < 2 || !first.read_enough() || !second.read_enough(); ++round) {
     on_each(lab.nodes(), [&](Node& node) { lab.o2cb().mount(node); });
-    work_everywhere(lab);
+    write_files_on_all_nodes(lab);
     lab.o2cb().umount(lab.node(1));
     lab.o2cb().umount(lab.node(2));
     lab.o2cb().stop_heartbeat(lab.node(2));
@@ -324,17 +329,17 @@ LAB_CASE(
   // An open debugfs file keeps the domain in memory after the domain's threads have exited.
   const auto holder = node.start(fmt::format(
       "exec bash -c 'exec < {}/locking_state && echo open && while [ ! -e {} ]; do sleep 0.1; done'",
-      directory, kStopReading));
+      directory, kStopReadingFlagFile));
   lab.wait_until("the list to be open", 30s, [&] {
-    return Seen{!holder->lines().empty(), "it is not open"};
+    return PredicateResult{!holder->lines().empty(), "it is not open"};
   });
   lab.o2cb().umount(node);
   EXPECT_EQ(show_state(), "") << "dlm_state of a domain that has ended";
   lab.o2cb().mount(node);
   EXPECT_NE(show_state(), "") << "dlm_state of the next domain";
-  node.sh(fmt::format("touch {}", kStopReading));
+  node.sh(fmt::format("touch {}", kStopReadingFlagFile));
   holder->wait(Deadline::in(30s)).check();
-  node.sh(fmt::format("rm {}", kStopReading));
+  node.sh(fmt::format("rm {}", kStopReadingFlagFile));
   EXPECT_NE(show_state(), "") << "dlm_state once the first domain is freed";
 }
 
@@ -342,7 +347,7 @@ LAB_CASE(
     Debugfs, ListsAreReadWhileMembersComeAndGo, Nodes(2), Until(Ready::o2cb), UserMode(), Part("10"),
     Guards(
         "in user mode, the debugfs files stay readable and well-formed while regions, members and connections come and go")) {
-  Reader first(lab.node(1)), second(lab.node(2));
+  DebugfsReaderProcess first(lab.node(1)), second(lab.node(2));
   for (int round = 0; round < 8 || !first.read_enough() || !second.read_enough(); ++round) {
     on_each(lab.nodes(), [&](Node& node) {
       UserRegion region = lab.region(node, "A");

@@ -16,7 +16,7 @@ LAB_CASE(
         "after a node dies with a dirty journal, every acknowledged write is there and its locks are granted to others")) {
   const auto writer = lab.append(lab.node(3), "/mnt/log3");
   const auto other = lab.append(lab.node(1), "/mnt/log1");
-  LockOfTheDying lock(lab, 3, 2);
+  FailoverLock lock(lab, 3, 2);
   writer->wait_for(50, 60s);
   EXPECT_FALSE(lock.granted()) << "node 2 has the lock that node 3 holds";
   lab.step("kill node 3");
@@ -31,9 +31,9 @@ LAB_CASE(
 }
 
 /// A scenario in which nodes 1 and 2 use the volume while node 3 is blocked in the middle of its mount.
-class ThirdNodeMounting {
+class ThirdNodeBlockedInMount {
  public:
-  explicit ThirdNodeMounting(Lab& lab) : lab_(lab) {
+  explicit ThirdNodeBlockedInMount(Lab& lab) : lab_(lab) {
     for (const int node : {1, 2}) lab.stack().mount(lab.node(node));
     writer_ = lab.append(lab.node(2), "/mnt/log2");
     writer_->wait_for(5, 30s);
@@ -60,13 +60,13 @@ class ThirdNodeMounting {
 
 LAB_CASE(Failover, CutOffDuringItsOwnMount, OnFileSystem("ocfs2"), Nightly(), Until(Ready::heartbeat),
          Guards("a node that is cut off from the others during its mount is fenced, and they keep working")) {
-  ThirdNodeMounting third(lab);
+  ThirdNodeBlockedInMount third(lab);
   if (lab.has_o2cb()) {
     QuorumExpectation quorum(lab, {{1, stays(2, 3)}, {2, stays(2, 3)}, {3, fences(1, 3)}});
     const Undo cut = lab.cut({3}, {1, 2});
     quorum.verify();
   } else {
-    auto fence = expect_end_of_cut_off(lab, lab.node(3));
+    auto fence = expect_isolated_node_fenced(lab, lab.node(3));
     const Undo cut = lab.cut({3}, {1, 2});
     fence.wait();
   }
@@ -76,7 +76,7 @@ LAB_CASE(Failover, CutOffDuringItsOwnMount, OnFileSystem("ocfs2"), Nightly(), Un
 
 LAB_CASE(Failover, KilledDuringItsOwnMount, OnFileSystem("ocfs2"), Until(Ready::heartbeat),
          Guards("when a node dies during its mount, the others keep working on the volume")) {
-  ThirdNodeMounting third(lab);
+  ThirdNodeBlockedInMount third(lab);
   lab.step("kill node 3 while it mounts");
   const TimePoint killed = lab.kill(lab.node(3));
   third.wait_evicted();
@@ -114,7 +114,7 @@ LAB_CASE(
   lab.kill(lab.node(3));
   for (const int volume : {0, 1}) {
     lab.stack().wait_members(lab.nodes({1, 2}), {1, 2}, Deadline::in(recovery_latest(lab)), volume);
-    keep_working(lab, lab.survivors(), volume);
+    expect_writable(lab, lab.survivors(), volume);
     lab.check_appended(lab.node(volume + 1), *writers[static_cast<size_t>(volume)]);
   }
 }

@@ -13,7 +13,8 @@ namespace failover_user_cases {
 /// loaded host.
 constexpr Duration kRecoveryTimeout = 30s;
 
-void wait_line(Lab& lab, int node, const std::string& what, size_t position, const std::string& text) {
+void wait_for_console_line(Lab& lab, int node, const std::string& what, size_t position,
+                           const std::string& text) {
   lab.wait_event(fmt::format("node {} to say {}", node, what), position, 10s, line_of(node, text));
 }
 
@@ -75,7 +76,7 @@ LAB_CASE(
 
 /// Starts a process that takes new cluster locks as fast as possible, by creating files in a directory that
 /// all nodes read.
-std::unique_ptr<RemoteProcess> start_lock_load(Node& node) {
+std::unique_ptr<RemoteProcess> start_lock_heavy_workload(Node& node) {
   return node.start(fmt::format(
       "mkdir -p /mnt/new && i=0; while :; do i=$((i + 1)); : > /mnt/new/{0}-$i && ls /mnt/new > /dev/null; done",
       node.name()));
@@ -83,13 +84,13 @@ std::unique_ptr<RemoteProcess> start_lock_load(Node& node) {
 
 /// Kills node 3 under load. The membership link of node 3 is removed on the survivor `first` after 10 s, and
 /// on the survivor `second` after a further `delay`.
-void unlink_dead_node_staggered(Lab& lab, int first, int second, Duration delay) {
+void remove_dead_member_on_one_survivor_at_a_time(Lab& lab, int first, int second, Duration delay) {
   const auto dying = lab.append(lab.node(3), "/mnt/log3");
   const auto survivor = lab.append(lab.node(second), "/mnt/log");
   dying->wait_for(30, 90s);
   survivor->wait_for(5, 60s);
   std::vector<std::unique_ptr<RemoteProcess>> busy;
-  for (Node* node : lab.nodes()) busy.push_back(start_lock_load(*node));
+  for (Node* node : lab.nodes()) busy.push_back(start_lock_heavy_workload(*node));
   lab.let_pass("all nodes take locks", 3s);
   lab.step("kill node 3");
   lab.kill(lab.node(3));
@@ -114,14 +115,14 @@ LAB_CASE(
     FailoverUser, DeathIsHeardFirstByTheLowest, UserMode(), Part("10"), Nightly(),
     Guards(
         "recovery completes and no lock hangs when the lowest node learns of a death 3 s before the other survivor")) {
-  unlink_dead_node_staggered(lab, 1, 2, 3s);
+  remove_dead_member_on_one_survivor_at_a_time(lab, 1, 2, 3s);
 }
 
 LAB_CASE(
     FailoverUser, DeathIsHeardLastByTheLowest, UserMode(), Part("10"), Nightly(),
     Guards(
         "recovery completes and no lock hangs when the lowest node learns of a death 3 s after the other survivor")) {
-  unlink_dead_node_staggered(lab, 2, 1, 3s);
+  remove_dead_member_on_one_survivor_at_a_time(lab, 2, 1, 3s);
 }
 
 LAB_CASE(
@@ -169,10 +170,10 @@ LAB_CASE(
   const auto expect_mount_refused = [&](const char* state) {
     const size_t before = lab.events().position();
     const TimePoint start = Clock::now();
-    const std::string result = failed_mount(lab, first);
+    const std::string result = try_mount_volume(lab, first);
     EXPECT_NE(result.rfind("ok", 0), 0u) << state << ": " << result;
     lab.interval(fmt::format("mount with {} to its failure", state), Clock::now() - start, within(10s));
-    wait_line(lab, 1, "which region the mount needs", before, uuid);
+    wait_for_console_line(lab, 1, "which region the mount needs", before, uuid);
     EXPECT_EQ(lab.o2cb().domain_nodes(first), NodeSet{}) << state;
   };
   expect_mount_refused("no region");
@@ -187,7 +188,7 @@ LAB_CASE(
   expect_mount_refused("the own node in another region only");
   lab.step("link the own node, and mount");
   ASSERT_EQ(region.link(1), fmt::format("ok, {} 1 up", uuid));
-  EXPECT_EQ(failed_mount(lab, first), "ok");
+  EXPECT_EQ(try_mount_volume(lab, first), "ok");
 }
 
 LAB_CASE(
@@ -219,15 +220,15 @@ LAB_CASE(
   lab.node(2).sh("mkdir -p /mnt");
   const size_t before = lab.events().position();
   const TimePoint start = Clock::now();
-  EXPECT_EQ(failed_mount(lab, lab.node(2)), "ENOTCONN");
+  EXPECT_EQ(try_mount_volume(lab, lab.node(2)), "ENOTCONN");
   // o2cb_cluster_check() polls once per second, sixty times.
   lab.interval("mount to ENOTCONN", Clock::now() - start, between(58s, 80s));
-  wait_line(lab, 2, "which node is not connected", before, "could not connect to nodes: 1");
+  wait_for_console_line(lab, 2, "which node is not connected", before, "could not connect to nodes: 1");
   EXPECT_EQ(lab.o2cb().domain_nodes(lab.node(1)), NodeSet{1});
   lab.step("link node 2 on node 1, and mount");
   EXPECT_EQ(first.link(2), fmt::format("ok, {0} 2 up, global 2 up", uuid));
   lab.o2cb().wait_connected(lab.nodes(), {1, 2}, Deadline::in(lab.topology().idle_timeout + 10s));
-  EXPECT_EQ(failed_mount(lab, lab.node(2)), "ok");
+  EXPECT_EQ(try_mount_volume(lab, lab.node(2)), "ok");
 }
 
 LAB_CASE(

@@ -14,7 +14,7 @@ LAB_CASE(
   auto fence = lab.expect_fence(lab.node(2), Cause::disk_timeout, disk_timeout_window(lab));
   const Undo hung = lab.hang_disk(lab.node(2));
   fence.wait();
-  keep_working(lab);
+  expect_writable(lab);
 }
 
 LAB_CASE(Fencing, HungDiskPathPanicsWithFenceMethodPanic, OnStack("o2cb"), Nightly(),
@@ -26,17 +26,17 @@ LAB_CASE(Fencing, HungDiskPathPanicsWithFenceMethodPanic, OnStack("o2cb"), Night
   fence.wait();
   lab.wait_event("the panic of the fence", before, 1s,
                  line_of(2, "Kernel panic - not syncing: *** ocfs2 is very sorry"));
-  keep_working(lab);
+  expect_writable(lab);
 }
 
 LAB_CASE(
     Fencing, OneOfThreeCutOffTheNetworkFences,
     Guards(
         "a node that loses both its peers is fenced, by its own quorum decision or by them, and the others keep working")) {
-  auto fence = expect_end_of_cut_off(lab, lab.node(3));
+  auto fence = expect_isolated_node_fenced(lab, lab.node(3));
   const Undo cut = lab.cut({3}, {1, 2});
   fence.wait();
-  keep_working(lab);
+  expect_writable(lab);
 }
 
 LAB_CASE(
@@ -46,7 +46,7 @@ LAB_CASE(
   auto fence = lab.expect_fence(lab.node(2), Cause::quorum, quorum_window(lab));
   const Undo cut = lab.cut({1}, {2});
   fence.wait();
-  keep_working(lab);
+  expect_writable(lab);
 }
 
 LAB_CASE(
@@ -58,7 +58,7 @@ LAB_CASE(
   const Undo cut = lab.cut({1, 2}, {3, 4});
   third.wait();
   fourth.wait();
-  keep_working(lab);
+  expect_writable(lab);
 }
 
 LAB_CASE(
@@ -71,7 +71,7 @@ LAB_CASE(
     const Undo hung = lab.hang_disk(lab.node(2));
     fence.wait();
   } else {
-    auto fence = expect_end_of_cut_off(lab, lab.node(2));
+    auto fence = expect_isolated_node_fenced(lab, lab.node(2));
     const Undo cut = lab.cut({2}, {1, 3});
     fence.wait();
   }

@@ -10,11 +10,11 @@ namespace fencing_user_cases {
 
 /// Removes the node's own link and waits until the node is dead. The rm command never returns, because the
 /// node fences itself during the call.
-void remove_own_link(Lab& lab, int number) {
+void remove_own_membership_link(Lab& lab, int number) {
   UserRegion region = lab.region(lab.node(number), lab.o2cb().uuid());
   const auto rm = lab.node(number).start("o2work call rm " + region.path(fmt::format("node{}", number)));
   lab.wait_until(fmt::format("node {} to fence itself", number), 30s, [&] {
-    return Seen{!lab.node(number).running(), "it is still running"};
+    return PredicateResult{!lab.node(number).running(), "it is still running"};
   });
 }
 
@@ -25,7 +25,7 @@ LAB_CASE(
   const auto writer = lab.append(lab.node(2), "/mnt/log2");
   writer->wait_for(10, 60s);
   auto fence = lab.expect_fence(lab.node(2), Cause::own_link, within(10s));
-  remove_own_link(lab, 2);
+  remove_own_membership_link(lab, 2);
   fence.wait();
   recover_in_user_mode(lab, 2);
   lab.check_appended(lab.node(1), *writer);
@@ -38,7 +38,7 @@ LAB_CASE(
         "in user mode with fence_method set to panic, removing the own link of a node with a mounted volume panics it")) {
   auto fence = lab.expect_fence(lab.node(2), Cause::own_link, within(10s));
   const size_t before = lab.events().position();
-  remove_own_link(lab, 2);
+  remove_own_membership_link(lab, 2);
   fence.wait();
   lab.wait_event("the panic of the fence", before, 1s,
                  line_of(2, "Kernel panic - not syncing: *** ocfs2 is very sorry"));

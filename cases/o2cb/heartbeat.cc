@@ -72,7 +72,7 @@ LAB_CASE(Heartbeat, RegionOnDiskNamesTheMountedNodes, OnStack("o2cb"),
   lab.o2cb().umount(lab.node(2));
   lab.wait_until("the region to list nodes 1 3", 2 * Topology::heartbeat_period + 2s, [&] {
     const NodeSet now = heartbeating_nodes();
-    return Seen{now == NodeSet{1, 3}, text_of(now)};
+    return PredicateResult{now == NodeSet{1, 3}, text_of(now)};
   });
 }
 
@@ -95,7 +95,7 @@ LAB_CASE(
         << "hang " << round << " delayed no heartbeat";
   }
   lab.let_pass("time for a late down event", lab.topology().dead_latest());
-  nobody_misses_anybody(lab, before);
+  expect_all_alive(lab, before);
   for (Node* node : lab.nodes()) EXPECT_EQ(lab.o2cb().live_nodes(*node), (NodeSet{1, 2, 3})) << node->name();
 }
 

@@ -28,7 +28,7 @@ std::string cluster_conf(Lab& lab, int regions) {
 /// Starts all regions of cluster.conf that are not running yet, one after the other. Each region needs
 /// dead_threshold + 1 heartbeats to become steady (o2hb_region_dev_store(),
 /// fs/ocfs2/cluster/disk_heartbeat.c).
-void start_regions(Lab& lab, int regions) {
+void start_heartbeat_regions(Lab& lab, int regions) {
   const std::string conf = shell_quoted(cluster_conf(lab, regions));
   on_each(lab.nodes(), [&](Node& node) {
     node.sh(fmt::format("printf %s {} > /etc/ocfs2/cluster.conf && o2cb start-heartbeat {}", conf,
@@ -38,7 +38,7 @@ void start_regions(Lab& lab, int regions) {
 }
 
 /// Sets up the cluster with volumes 0 to 2 as heartbeat regions, and waits until all nodes are live.
-void set_up(Lab& lab) {
+void set_up_global_heartbeat_cluster(Lab& lab) {
   for (int volume = 0; volume < lab.spec().volumes; ++volume)
     lab.node(1).sh(
         fmt::format(
@@ -55,7 +55,7 @@ void set_up(Lab& lab) {
                     conf, lab.topology().cluster, lab.topology().dead_threshold,
                     o2cb_script::cluster_dir(lab.topology())));
   });
-  start_regions(lab, 3);
+  start_heartbeat_regions(lab, 3);
   const NodeSet all = numbers_of(lab.nodes());
   lab.o2cb().wait_live(lab.nodes(), all, Deadline::in(lab.topology().dead_latest() + 20s));
   lab.o2cb().wait_connected(lab.nodes(), all, Deadline::in(60s));
@@ -64,7 +64,7 @@ void set_up(Lab& lab) {
 
 /// Returns whether the region of each volume is pinned, such as "1 1 1 -". A "-" stands for a region that
 /// does not exist.
-std::string pins(Lab& lab, Node& node) {
+std::string pinned_flag_per_region(Lab& lab, Node& node) {
   std::string out;
   for (int volume = 0; volume < lab.spec().volumes; ++volume)
     out += node.sh(
@@ -74,7 +74,7 @@ std::string pins(Lab& lab, Node& node) {
 }
 
 /// Returns the numbers of the live, quorum and failed regions, such as "0 1 2 |0 1 2 ||".
-std::string region_lists(Node& node) {
+std::string live_quorum_and_failed_regions(Node& node) {
   std::string out = node.sh("cd /sys/kernel/debug/o2hb && cat live_regions quorum_regions failed_regions");
   std::replace(out.begin(), out.end(), '\n', '|');
   return out;
@@ -85,27 +85,27 @@ std::string region_number(Lab& lab, Node& node, int volume) {
   return out.substr(0, out.find('\n'));
 }
 
-/// Waits until region_lists() returns `wanted`. A new region counts for quorum only after several heartbeats
-/// (o2hb_set_quorum_device).
-void wait_lists(Lab& lab, Node& node, const std::string& wanted) {
+/// Waits until live_quorum_and_failed_regions() returns `wanted`. A new region counts for quorum only after
+/// several heartbeats (o2hb_set_quorum_device).
+void wait_for_region_lists(Lab& lab, Node& node, const std::string& wanted) {
   lab.hub().wait(
       fmt::format("{} to list regions {}", node.name(), wanted),
       Deadline::in(lab.topology().dead_latest() + 20s),
       [&] {
-        const std::string now = region_lists(node);
-        return Seen{now == wanted, now};
+        const std::string now = live_quorum_and_failed_regions(node);
+        return PredicateResult{now == wanted, now};
       },
       200ms, WaitHub::Ask::polled);
 }
 
-void wait_pins(Lab& lab, const std::string& wanted) {
+void wait_for_region_pinned_flags(Lab& lab, const std::string& wanted) {
   for (Node* node : lab.nodes())
     lab.hub().wait(
         fmt::format("regions of {} to be pinned as {}", node->name(), wanted),
         Deadline::in(lab.topology().dead_latest() + 20s),
         [&] {
-          const std::string now = pins(lab, *node);
-          return Seen{now == wanted, now};
+          const std::string now = pinned_flag_per_region(lab, *node);
+          return PredicateResult{now == wanted, now};
         },
         200ms, WaitHub::Ask::polled);
 }
@@ -114,27 +114,27 @@ LAB_CASE(
     HeartbeatGlobal, MountPinsUpToThreeRegions, Nightly(), Nodes(2), Volumes(4), Until(Ready::booted),
     Guards(
         "with global heartbeat, a mount pins all regions if there are at most three, and none if there are more")) {
-  set_up(lab);
+  set_up_global_heartbeat_cluster(lab);
   const std::string regions = o2cb_script::cluster_dir(lab.topology()) + "/heartbeat/";
-  wait_pins(lab, "1 1 1 -");
+  wait_for_region_pinned_flags(lab, "1 1 1 -");
   for (int volume = 0; volume < 3; ++volume)
     EXPECT_EQ(lab.calls(lab.node(1)).rmdir(regions + lab.o2cb().uuid(volume)), "EBUSY") << volume;
-  for (Node* node : lab.nodes()) wait_lists(lab, *node, "0 1 2 |0 1 2 ||");
+  for (Node* node : lab.nodes()) wait_for_region_lists(lab, *node, "0 1 2 |0 1 2 ||");
   lab.step("add a fourth region");
-  start_regions(lab, 4);
-  wait_pins(lab, "0 0 0 0");
-  wait_lists(lab, lab.node(1), "0 1 2 3 |0 1 2 3 ||");
+  start_heartbeat_regions(lab, 4);
+  wait_for_region_pinned_flags(lab, "0 0 0 0");
+  wait_for_region_lists(lab, lab.node(1), "0 1 2 3 |0 1 2 3 ||");
   lab.step("remove the fourth region");
   for (Node* node : lab.nodes())
     EXPECT_EQ(lab.calls(*node).rmdir(regions + lab.o2cb().uuid(3)).substr(0, 2), "ok") << node->name();
-  wait_pins(lab, "1 1 1 -");
+  wait_for_region_pinned_flags(lab, "1 1 1 -");
   EXPECT_EQ(lab.o2cb().live_nodes(lab.node(1)), (NodeSet{1, 2}));
-  wait_lists(lab, lab.node(1), "0 1 2 |0 1 2 ||");
+  wait_for_region_lists(lab, lab.node(1), "0 1 2 |0 1 2 ||");
   lab.step("both nodes work, then unmount");
   lab.node(1).sh("echo from node1 > /mnt/file && sync /mnt/file");
   EXPECT_EQ(lab.node(2).sh("cat /mnt/file"), "from node1\n");
   on_each(lab.nodes(), [&](Node& node) { node.sh("umount /mnt", 60s); });
-  wait_pins(lab, "0 0 0 -");
+  wait_for_region_pinned_flags(lab, "0 0 0 -");
 }
 
 LAB_CASE(
@@ -147,8 +147,8 @@ LAB_CASE(
     node.sh("mkdir /dlm/early");
     lab.o2cb().stop_heartbeat(node);
   });
-  set_up(lab);
-  wait_pins(lab, "1 1 1");
+  set_up_global_heartbeat_cluster(lab);
+  wait_for_region_pinned_flags(lab, "1 1 1");
   on_each(lab.nodes(), [](Node& node) { node.sh("umount /mnt && rmdir /dlm/early", 60s); });
 }
 
@@ -157,15 +157,15 @@ LAB_CASE(
     Nightly(),
     Guards(
         "with global heartbeat, a node survives the hang of one of three regions and fences itself when a second hangs")) {
-  set_up(lab);
+  set_up_global_heartbeat_cluster(lab);
   const Topology& topology = lab.topology();
   for (const int volume : {1, 2}) lab.wait_heartbeat_write(lab.node(2), volume);
   const Undo first = lab.hang_disk(lab.node(2), 1);
   lab.let_pass("one region of three may hang", topology.write_timeout_latest() + 2s);
   EXPECT_EQ(lab.survivors().size(), 2u);
   const std::string hung = region_number(lab, lab.node(2), 1);
-  EXPECT_EQ(region_lists(lab.node(2)), fmt::format("0 1 2 |0 1 2 |{} |", hung));
-  EXPECT_EQ(region_lists(lab.node(1)), "0 1 2 |0 1 2 ||");
+  EXPECT_EQ(live_quorum_and_failed_regions(lab.node(2)), fmt::format("0 1 2 |0 1 2 |{} |", hung));
+  EXPECT_EQ(live_quorum_and_failed_regions(lab.node(1)), "0 1 2 |0 1 2 ||");
   EXPECT_EQ(lab.o2cb().live_nodes(lab.node(1)), (NodeSet{1, 2}));
   auto fence = lab.expect_fence(lab.node(2), Cause::disk_timeout,
                                 disk_timeout_window(lab, Topology::heartbeat_period));

@@ -10,7 +10,7 @@ namespace late_links_cases {
 
 /// Kills and restarts node 3. Node 1 recovers node 3, but node 2 keeps its old membership link to node 3.
 /// Node 3 must be unable to mount until node 2 has removed and recreated that link.
-void restart_with_stale_link(Lab& lab) {
+void restart_node_with_stale_membership_link(Lab& lab) {
   UserRegion on_node1 = lab.region(lab.node(1), lab.o2cb().uuid());
   UserRegion on_node2 = lab.region(lab.node(2), lab.o2cb().uuid());
   lab.node(3).sh("echo kept > /mnt/file && sync");
@@ -21,7 +21,7 @@ void restart_with_stale_link(Lab& lab) {
   wait_replayed(lab, 3, before, 120s);
   ASSERT_EQ(on_node1.link(3).substr(0, 2), "ok");
   lab.o2cb().start_heartbeat(lab.node(3));
-  ASSERT_NE(failed_mount(lab, lab.node(3)), "ok") << "node 3 has mounted through its old link on node 2";
+  ASSERT_NE(try_mount_volume(lab, lab.node(3)), "ok") << "node 3 has mounted through its old link on node 2";
   lab.wait_event("node 2 to say why", before, 60s, line_of(2, "has restarted since it was linked"));
   lab.step("node 2 renews the link");
   ASSERT_EQ(on_node2.unlink(3).substr(0, 2), "ok");
@@ -33,8 +33,8 @@ void restart_with_stale_link(Lab& lab) {
 
 LAB_CASE(LateLinks, MountedSurvivorRefusesARestartedNode, UserMode(), Part("10"), Nightly(),
          Guards("a node that has restarted cannot mount until a mounted survivor has renewed its link")) {
-  ASSERT_NO_FATAL_FAILURE(restart_with_stale_link(lab));
-  keep_working(lab);
+  ASSERT_NO_FATAL_FAILURE(restart_node_with_stale_membership_link(lab));
+  expect_writable(lab);
 }
 
 LAB_CASE(
@@ -42,9 +42,9 @@ LAB_CASE(
     Guards(
         "a node that has restarted cannot mount until a survivor with nothing mounted has renewed its link")) {
   lab.o2cb().umount(lab.node(2));
-  ASSERT_NO_FATAL_FAILURE(restart_with_stale_link(lab));
+  ASSERT_NO_FATAL_FAILURE(restart_node_with_stale_membership_link(lab));
   lab.o2cb().mount(lab.node(2));
-  keep_working(lab);
+  expect_writable(lab);
 }
 
 /// On node 1, removes the membership link of node 2 while node 2 has the volume mounted and writes. Node 2
@@ -93,7 +93,7 @@ LAB_CASE(LateLinks, MemberLeavesDuringAMount, Nodes(2), Until(Ready::heartbeat),
   const auto mounting = lab.o2cb().begin_mount(node);
   lab.wait_until("node 1 to ask node 2", 60s, [&] {
     const CommandResult asked = node.run("grep 'node: *2$' /sys/kernel/debug/o2net/send_tracking");
-    return Seen{asked.ok(), "no message is under way"};
+    return PredicateResult{asked.ok(), "no message is under way"};
   });
   remove_links_of(lab, 2);
   const CommandResult mounted = mounting->wait(Deadline::in(60s));

@@ -111,7 +111,7 @@ LAB_CASE(
   const std::string local = o2cb_script::cluster_dir(lab.topology()) + "/node/node1/local";
   EXPECT_EQ(lab.calls(lab.node(1)).write(local, "0"), "EBUSY");
   EXPECT_EQ(lab.calls(lab.node(1)).read(local), "1\n");
-  keep_working(lab);
+  expect_writable(lab);
 }
 
 }  // namespace membership_cases

@@ -9,12 +9,12 @@
 namespace o2lab {
 namespace membership_user_cases {
 
-std::string cluster_of(const Lab& lab) {
+std::string configfs_cluster_path(const Lab& lab) {
   return o2cb_script::cluster_dir(lab.topology());
 }
 
-std::string node_dir(const Lab& lab, int number) {
-  return fmt::format("{}/node/node{}", cluster_of(lab), number);
+std::string configfs_node_path(const Lab& lab, int number) {
+  return fmt::format("{}/node/node{}", configfs_cluster_path(lab), number);
 }
 
 LAB_CASE(
@@ -68,7 +68,7 @@ LAB_CASE(MembershipUser, OnlyNodesCanBeLinked, Nodes(1), Until(Ready::o2cb), Use
   UserRegion other = lab.region(node, "B");
   ASSERT_EQ(region.make(), "ok");
   ASSERT_EQ(other.make(), "ok");
-  const std::string cluster = cluster_of(lab);
+  const std::string cluster = configfs_cluster_path(lab);
   for (const std::string& target : {region.dir(), other.dir(), cluster, cluster + "/node",
                                     cluster + "/heartbeat", std::string("/sys/kernel/config/cluster")})
     EXPECT_EQ(region.link_path(target, "link"), "EINVAL") << target;
@@ -79,8 +79,9 @@ LAB_CASE(MembershipUser, OnlyNodesCanBeLinked, Nodes(1), Until(Ready::o2cb), Use
   EXPECT_EQ(region.link_path("/sys/kernel", "link"), "EPERM");
   EXPECT_EQ(region.links(), "");
   ConfigCalls calls = lab.calls(node);
-  EXPECT_EQ(calls.ln(node_dir(lab, 1), cluster + "/heartbeat/link"), "EPERM") << "only a region takes links";
-  EXPECT_EQ(calls.ln(node_dir(lab, 1), cluster + "/node/link"), "EPERM");
+  EXPECT_EQ(calls.ln(configfs_node_path(lab, 1), cluster + "/heartbeat/link"), "EPERM")
+      << "only a region takes links";
+  EXPECT_EQ(calls.ln(configfs_node_path(lab, 1), cluster + "/node/link"), "EPERM");
   EXPECT_EQ(calls.mkdir(region.path("inside")), "EPERM");
   EXPECT_EQ(lab.o2cb().live_nodes(node), NodeSet{});
 }
@@ -90,7 +91,7 @@ LAB_CASE(MembershipUser, NodeMustBeSetUpToBeLinked, Nodes(1), Until(Ready::o2cb)
   ConfigCalls calls = lab.calls(lab.node(1));
   UserRegion region = lab.region(lab.node(1), "A");
   ASSERT_EQ(region.make(), "ok");
-  const std::string dir = node_dir(lab, 2);
+  const std::string dir = configfs_node_path(lab, 2);
   ASSERT_EQ(calls.mkdir(dir), "ok");
   EXPECT_EQ(region.link(2), "EINVAL") << "nothing is set";
   ASSERT_EQ(calls.write(dir + "/ipv4_port", "7777"), "ok");
@@ -156,19 +157,19 @@ LAB_CASE(
   ASSERT_EQ(region.link(1, "me"), "ok, A 1 up, global 1 up");
   ASSERT_EQ(region.link(2), "ok, A 2 up, global 2 up");
   EXPECT_EQ(region.remove(), "ENOTEMPTY");
-  EXPECT_EQ(calls.rmdir(node_dir(lab, 1)), "EBUSY");
-  EXPECT_EQ(calls.rmdir(node_dir(lab, 2)), "EBUSY");
-  EXPECT_EQ(calls.write(node_dir(lab, 1) + "/local", "0"), "EBUSY");
-  EXPECT_EQ(calls.read(node_dir(lab, 1) + "/local"), "1\n");
-  EXPECT_EQ(calls.rmdir(cluster_of(lab)), "ENOTEMPTY");
+  EXPECT_EQ(calls.rmdir(configfs_node_path(lab, 1)), "EBUSY");
+  EXPECT_EQ(calls.rmdir(configfs_node_path(lab, 2)), "EBUSY");
+  EXPECT_EQ(calls.write(configfs_node_path(lab, 1) + "/local", "0"), "EBUSY");
+  EXPECT_EQ(calls.read(configfs_node_path(lab, 1) + "/local"), "1\n");
+  EXPECT_EQ(calls.rmdir(configfs_cluster_path(lab)), "ENOTEMPTY");
   EXPECT_EQ(region.links(), "me node2");
   EXPECT_EQ(lab.o2cb().live_nodes(node), (NodeSet{1, 2}));
   EXPECT_EQ(region.unlink("me"), "ok, A 1 down, global 1 down");
-  EXPECT_EQ(calls.write(node_dir(lab, 1) + "/local", "0"), "ok");
+  EXPECT_EQ(calls.write(configfs_node_path(lab, 1) + "/local", "0"), "ok");
   EXPECT_EQ(region.remove(), "ENOTEMPTY");
   EXPECT_EQ(region.unlink(2), "ok, A 2 down, global 2 down");
   EXPECT_EQ(region.remove(), "ok");
-  EXPECT_EQ(calls.rmdir(node_dir(lab, 2)), "ok");
+  EXPECT_EQ(calls.rmdir(configfs_node_path(lab, 2)), "ok");
 }
 
 LAB_CASE(
@@ -192,7 +193,7 @@ LAB_CASE(MembershipUser, LinksBeforeLocalConnectOnceItIsSet, Nodes(2), Until(Rea
          Guards("nodes that are linked before the local flag is set connect as soon as it is set")) {
   on_each(lab.nodes(), [&](Node& node) {
     ConfigCalls calls = lab.calls(node);
-    EXPECT_EQ(calls.write(node_dir(lab, node.number()) + "/local", "0"), "ok");
+    EXPECT_EQ(calls.write(configfs_node_path(lab, node.number()) + "/local", "0"), "ok");
     UserRegion region = lab.region(node, "A");
     EXPECT_EQ(region.make(), "ok");
     for (const int number : {3 - node.number(), node.number()})
@@ -200,7 +201,7 @@ LAB_CASE(MembershipUser, LinksBeforeLocalConnectOnceItIsSet, Nodes(2), Until(Rea
   });
   for (Node* node : lab.nodes()) EXPECT_EQ(lab.o2cb().connected_nodes(*node), NodeSet{}) << node->name();
   on_each(lab.nodes(), [&](Node& node) {
-    EXPECT_EQ(lab.calls(node).write(node_dir(lab, node.number()) + "/local", "1"), "ok");
+    EXPECT_EQ(lab.calls(node).write(configfs_node_path(lab, node.number()) + "/local", "1"), "ok");
   });
   lab.o2cb().wait_connected(lab.nodes(), {1, 2}, Deadline::in(lab.topology().idle_timeout + 10s));
 }
@@ -228,7 +229,7 @@ LAB_CASE(
   EXPECT_EQ(lab.events()
                 .since(before,
                        [](const Event& e) {
-                         return e.node == 1 && e.is(event_type::kConnection) &&
+                         return e.node == 1 && e.is(event_type::kO2netConnectionChanged) &&
                                 e.fields.value("event", "") == "down";
                        })
                 .size(),

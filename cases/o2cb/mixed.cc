@@ -13,7 +13,7 @@ namespace o2lab {
 namespace mixed_cases {
 
 /// Returns whether the kernel of `node` has the membership patch series, which adds the heartbeat_mode file.
-bool has_series(Node& node) {
+bool has_membership_patches(Node& node) {
   return node.run(std::string("test -e ") + o2cb_script::kHeartbeatMode).ok();
 }
 
@@ -24,14 +24,14 @@ void restart_and_mount_o2cb(Lab& lab, Node& node) {
 
 /// Kills the nodes `dead` while all three nodes run a workload. The nodes `survivors` must replay the
 /// journals and keep working.
-void kill_under_load(Lab& lab, const NodeSet& dead, const NodeSet& survivors) {
+void kill_nodes_under_load(Lab& lab, const NodeSet& dead, const NodeSet& survivors) {
   lab.step(fmt::format("kill nodes {} under load", text_of(dead)));
   HistoryPlan plan;
   plan.directory = fmt::format("/mnt/until-{}-died", *dead.begin());
   // An unpatched kernel returns EINVAL to one of two processes that request the same lock from a dying
   // master.
   for (Node* node : lab.nodes(survivors))
-    if (!has_series(*node)) plan.threads = 1;
+    if (!has_membership_patches(*node)) plan.threads = 1;
   const auto history = lab.history({1, 2, 3}, plan);
   for (const int node : {1, 2, 3}) history->wait_for(node, 20, 120s);
   const size_t before = lab.events().position();
@@ -47,11 +47,12 @@ LAB_CASE(
     TakesLong(),
     Guards(
         "nodes with and without the patch series share a volume and recover each other without losing an acknowledged write")) {
-  for (Node* node : lab.nodes()) ASSERT_EQ(has_series(*node), node->number() != 2) << node->name();
-  kill_under_load(lab, {1, 3}, {2});
+  for (Node* node : lab.nodes())
+    ASSERT_EQ(has_membership_patches(*node), node->number() != 2) << node->name();
+  kill_nodes_under_load(lab, {1, 3}, {2});
   on_each(lab.nodes({1, 3}), [&](Node& node) { restart_and_mount_o2cb(lab, node); });
   lab.o2cb().wait_domain(lab.nodes(), {1, 2, 3}, Deadline::in(30s));
-  kill_under_load(lab, {2}, {1, 3});
+  kill_nodes_under_load(lab, {2}, {1, 3});
 }
 
 LAB_CASE(
@@ -61,7 +62,7 @@ LAB_CASE(
         "nodes can be upgraded to the patch series one by one under load without losing an acknowledged write")) {
   for (Node* node : lab.nodes()) {
     lab.step("upgrade " + node->name());
-    ASSERT_FALSE(has_series(*node));
+    ASSERT_FALSE(has_membership_patches(*node));
     NodeSet others = {1, 2, 3};
     others.erase(node->number());
     HistoryPlan plan;
@@ -71,14 +72,14 @@ LAB_CASE(
     lab.o2cb().umount(*node);
     lab.kill(*node);
     lab.restart_upgraded(*node);
-    ASSERT_TRUE(has_series(*node));
+    ASSERT_TRUE(has_membership_patches(*node));
     lab.o2cb().mount(*node);
     lab.o2cb().wait_domain(lab.nodes(), {1, 2, 3}, Deadline::in(30s));
     for (const int other : others) history->wait_for(other, 10, 60s);
     history->stop();
     lab.check_history(*history, lab.nodes());
   }
-  keep_working(lab);
+  expect_writable(lab);
 }
 
 LAB_CASE(
@@ -87,7 +88,7 @@ LAB_CASE(
         "nodes on a stock and on a debug kernel work together, and the debug node is recovered by the others")) {
   for (const int node : {1, 3})
     ASSERT_EQ(lab.node(node).run("test -e /proc/lockdep_stats").ok(), node == 3) << "node" << node;
-  kill_under_load(lab, {3}, {1, 2});
+  kill_nodes_under_load(lab, {3}, {1, 2});
 }
 
 LAB_CASE(
@@ -106,7 +107,7 @@ LAB_CASE(
   upgraded.sh(o2cb_script::configure(user, 2, 2, true));
   upgraded.sh(o2cb_script::make_region(user, lab.o2cb().uuid(), 2, 2));
   const size_t before = lab.events().position();
-  EXPECT_EQ(failed_mount(lab, upgraded), "EBUSY");
+  EXPECT_EQ(try_mount_volume(lab, upgraded), "EBUSY");
   lab.wait_event("node 2 to name the node in disk mode", before, 10s,
                  line_of(2, "in use by node 1 with heartbeat_mode disk"));
   EXPECT_EQ(lab.o2cb().live_nodes(old), NodeSet{1});
@@ -137,13 +138,13 @@ LAB_CASE(
   });
   lab.o2cb().wait_connected(lab.nodes({1, 2}), {1, 2}, Deadline::in(10s));
   EXPECT_EQ(lab.o2cb().connected_nodes(lab.node(3)), NodeSet{});
-  EXPECT_EQ(failed_mount(lab, lab.node(3)), "ENOTCONN");
+  EXPECT_EQ(try_mount_volume(lab, lab.node(3)), "ENOTCONN");
   lab.wait_event("node 3 to name the nodes it cannot connect to", before, 10s,
                  line_of(3, "could not connect to nodes: 1-2"));
   lab.o2cb().stop_heartbeat(lab.node(3));
   lab.o2cb().wait_live(lab.nodes({1, 2}), {1, 2}, Deadline::in(lab.topology().dead_latest() + 10s));
-  lab.o2cb().mount_over_heartbeat(lab.nodes({1, 2}));
-  keep_working(lab, lab.nodes({1, 2}));
+  lab.o2cb().mount_with_running_heartbeat(lab.nodes({1, 2}));
+  expect_writable(lab, lab.nodes({1, 2}));
 }
 
 }  // namespace mixed_cases

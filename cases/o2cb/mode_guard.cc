@@ -23,7 +23,7 @@ void set_mode(Lab& lab, Node& node, HeartbeatMode mode, int node_count) {
 
 /// Mounts the volume. Returns true if the mount had to wait because crashed nodes had used the volume in the
 /// other heartbeat mode.
-bool mount_and_report_wait(Lab& lab, Node& node) {
+bool mount_and_return_whether_it_waited(Lab& lab, Node& node) {
   const std::string count = "dmesg | grep -c 'to be sure that they are dead'";
   const std::string before = node.run(count).out;
   lab.o2cb().mount(node);
@@ -70,7 +70,7 @@ LAB_CASE(
         "a node in disk mode is refused if an unknown node in user mode mounts between its first check of the volume and its first heartbeat")) {
   Node& late = lab.node(1);
   set_mode(lab, late, HeartbeatMode::disk, 1);
-  ASSERT_NO_FATAL_FAILURE(link_only_itself(lab, lab.node(2)));
+  ASSERT_NO_FATAL_FAILURE(create_single_member_region(lab, lab.node(2)));
   const size_t before = lab.events().position();
   Undo held = lab.fault_disk(late, disk_hang().writes());
   const auto mounting = lab.o2cb().begin_mount(late);
@@ -87,7 +87,7 @@ LAB_CASE(
     Nightly(),
     Guards(
         "in user mode, a node that links only itself cannot mount a volume that another node has mounted, and can once that one is dead")) {
-  for (Node* node : lab.nodes()) ASSERT_NO_FATAL_FAILURE(link_only_itself(lab, *node));
+  for (Node* node : lab.nodes()) ASSERT_NO_FATAL_FAILURE(create_single_member_region(lab, *node));
   lab.o2cb().mount(lab.node(2));
   const auto writer = lab.append(lab.node(2), "/mnt/log2");
   writer->wait_for(5, 60s);
@@ -167,7 +167,7 @@ LAB_CASE(
       first.sh(
           fmt::format("echo {} > /sys/module/ocfs2_nodemanager/parameters/take_over", lab.o2cb().uuid()));
     }
-    EXPECT_TRUE(mount_and_report_wait(lab, first));
+    EXPECT_TRUE(mount_and_return_whether_it_waited(lab, first));
     EXPECT_EQ(first.sh("cat /mnt/log"), log);
   }
   // Node 2 has never returned. Its stale heartbeat block must not make a mount wait again.
@@ -175,7 +175,7 @@ LAB_CASE(
     lab.step(fmt::format("switch to {} mode after an umount", name_of(mode)));
     lab.o2cb().umount(first);
     set_mode(lab, first, mode, 1);
-    EXPECT_FALSE(mount_and_report_wait(lab, first));
+    EXPECT_FALSE(mount_and_return_whether_it_waited(lab, first));
     EXPECT_EQ(first.sh("cat /mnt/log"), log);
   }
 }
@@ -187,7 +187,7 @@ LAB_CASE(ModeGuard, HungDiskFencesNobody, Nodes(2), UserMode(), Part("10"), Nigh
     lab.let_pass("wait past every timeout of disk heartbeat", 2 * lab.topology().dead_latest());
   }
   EXPECT_EQ(lab.o2cb().domain_nodes(lab.node(1)), (NodeSet{1, 2}));
-  keep_working(lab);
+  expect_writable(lab);
 }
 
 LAB_CASE(ModeGuard, GlobalHeartbeatVolumeIsRefused, Nodes(1), Until(Ready::o2cb), UserMode(), Part("10"),

@@ -10,11 +10,11 @@
 namespace o2lab {
 namespace mode_guard_cases {
 
-constexpr const char* kOwnNumberInUse = "in use by another node with this node's number 1";
+constexpr const char* kDuplicateNodeNumberMessage = "in use by another node with this node's number 1";
 
 /// Makes `node` the only member of a separate cluster, with the node number `number`. The case must unmount
 /// the volume on `node` before it ends, because the audits expect each mounted node to have its usual number.
-void isolate_with_number(Lab& lab, Node& node, int number) {
+void move_to_own_cluster_with_node_number(Lab& lab, Node& node, int number) {
   lab.o2cb().unconfigure({&node});
   node.sh(fmt::format("ip address add {}/32 dev lo", o2cb_script::address(number)));
   node.sh(o2cb_script::configure(lab.topology(), number, number));
@@ -27,12 +27,13 @@ LAB_CASE(
         "in user mode, a node with the number of a mounted node cannot mount and writes nothing, and can mount once that node is dead")) {
   Node& owner = lab.node(1);
   Node& duplicate = lab.node(2);
-  ASSERT_NO_FATAL_FAILURE(link_only_itself(lab, owner));
-  isolate_with_number(lab, duplicate, 1);
+  ASSERT_NO_FATAL_FAILURE(create_single_member_region(lab, owner));
+  move_to_own_cluster_with_node_number(lab, duplicate, 1);
   lab.o2cb().mount(owner);
   const auto writer = lab.append(owner, "/mnt/log");
   const std::string written = sectors_written(duplicate);
-  ASSERT_NO_FATAL_FAILURE(expect_refused(lab, duplicate, o2cb_script::mount(0), 2, kOwnNumberInUse));
+  ASSERT_NO_FATAL_FAILURE(
+      expect_refused(lab, duplicate, o2cb_script::mount(0), 2, kDuplicateNodeNumberMessage));
   EXPECT_EQ(sectors_written(duplicate), written);
   writer->wait_for(5, 60s);
   lab.kill(owner);
@@ -48,8 +49,8 @@ LAB_CASE(
         "in user mode, a node is refused if another node with its number mounts between its check of the heartbeat block and its first write")) {
   Node& owner = lab.node(1);
   Node& duplicate = lab.node(2);
-  ASSERT_NO_FATAL_FAILURE(link_only_itself(lab, owner));
-  isolate_with_number(lab, duplicate, 1);
+  ASSERT_NO_FATAL_FAILURE(create_single_member_region(lab, owner));
+  move_to_own_cluster_with_node_number(lab, duplicate, 1);
   const size_t before = lab.events().position();
   Undo held = lab.fault_disk(duplicate, disk_hang().writes());
   const auto mounting = lab.o2cb().begin_mount(duplicate);
@@ -57,8 +58,8 @@ LAB_CASE(
   lab.o2cb().mount(owner);
   held.now();
   ASSERT_FALSE(mounting->wait(Deadline::in(120s)).ok()) << "both nodes have the volume mounted";
-  lab.wait_event("the reason for the refusal", before, 10s, line_of(2, kOwnNumberInUse));
-  keep_working(lab, {&owner});
+  lab.wait_event("the reason for the refusal", before, 10s, line_of(2, kDuplicateNodeNumberMessage));
+  expect_writable(lab, {&owner});
 }
 
 LAB_CASE(
@@ -66,8 +67,8 @@ LAB_CASE(
     Nightly(),
     Guards(
         "in user mode, exactly one of two nodes with the same number mounts if both have found the heartbeat block free")) {
-  ASSERT_NO_FATAL_FAILURE(link_only_itself(lab, lab.node(1)));
-  isolate_with_number(lab, lab.node(2), 1);
+  ASSERT_NO_FATAL_FAILURE(create_single_member_region(lab, lab.node(1)));
+  move_to_own_cluster_with_node_number(lab, lab.node(2), 1);
   Undo held = lab.fault_disk(lab.nodes(), disk_hang().writes());
   const auto first = lab.o2cb().begin_mount(lab.node(1));
   const auto second = lab.o2cb().begin_mount(lab.node(2));
@@ -78,7 +79,7 @@ LAB_CASE(
   ASSERT_NE(first_mounted, second_mounted)
       << (first_mounted ? "both nodes have" : "no node has") << " mounted";
   Node& winner = lab.node(first_mounted ? 1 : 2);
-  keep_working(lab, {&winner});
+  expect_writable(lab, {&winner});
   lab.o2cb().umount(winner);
 }
 
@@ -88,7 +89,7 @@ LAB_CASE(
     Guards(
         "in user mode, a node cannot mount a volume that node 2 of another cluster has mounted, although it has linked its own node 2")) {
   Node& foreign = lab.node(3);
-  isolate_with_number(lab, foreign, 2);
+  move_to_own_cluster_with_node_number(lab, foreign, 2);
   for (Node* node : lab.nodes({1, 2}))
     node->sh(o2cb_script::make_region(lab.topology(), lab.o2cb().uuid(), 2, node->number()));
   lab.o2cb().mount(foreign);

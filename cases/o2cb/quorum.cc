@@ -73,7 +73,7 @@ LAB_CASE(
     for (const auto& [observer, peer] : {std::pair(1, 3), std::pair(2, 3), std::pair(3, 1), std::pair(3, 2)})
       lab.wait_event(fmt::format("node {} to hear node {} again", observer, peer), quorum.since(), latest,
                      [o = observer, p = peer](const Event& e) {
-                       return e.node == o && e.is(event_type::kConnection) &&
+                       return e.node == o && e.is(event_type::kO2netConnectionChanged) &&
                               e.fields.value("event", "") == "recovered" &&
                               e.fields.value("node", "") == std::to_string(p);
                      });

@@ -33,7 +33,7 @@ LAB_CASE(
       // Each node publishes its usage through the global quota file every ten seconds.
       lab.wait_until(fmt::format("{} to count {} KiB for the user", node->name(), kib), 60s, [&] {
         const std::string seen = node->sh("repquota -nu /mnt | awk '$1 == \"#1001\" { print $3 }'");
-        return Seen{seen == fmt::format("{}\n", kib), seen};
+        return PredicateResult{seen == fmt::format("{}\n", kib), seen};
       });
   };
   for (Node* node : lab.nodes()) EXPECT_EQ(write_as_user(*node, node->name(), 2048), "");
@@ -87,7 +87,8 @@ LAB_CASE(
   lab.wait_heartbeat_write(server);
   lab.let_pass("wait a quarter of a heartbeat period", 500ms);
   const size_t before = lab.events().position();
-  if (copy.run(o2cb_script::mount(0), 120s).ok()) lab.fail_by_data("two servers have mounted as node 1");
+  if (copy.run(o2cb_script::mount(0), 120s).ok())
+    lab.fail_with_data_corruption("two servers have mounted as node 1");
   lab.wait_event("the copy to say why", before, 10s, line_of(2, "Heartbeat generation mismatch"));
   writer->wait_for(10, 60s);
 }

@@ -21,7 +21,7 @@ std::string cluster_conf(int nodes) {
 }
 
 /// Configures the cluster as the o2cb service does at boot, and runs mkfs on the first node.
-void set_up(Lab& lab, HeartbeatMode mode) {
+void configure_cluster_and_format_volume(Lab& lab, HeartbeatMode mode) {
   on_each(lab.nodes(), [&](Node& node) {
     node.sh(fmt::format(
         "set -e; modprobe -a ocfs2_nodemanager ocfs2_dlm ocfs2_stack_o2cb ocfs2\n"
@@ -36,7 +36,7 @@ void set_up(Lab& lab, HeartbeatMode mode) {
 
 /// Expects mounted.ocfs2 to list the volume and the nodes that have it mounted, and the daemon o2hbmonitor to
 /// keep running.
-void check_tools(Lab& lab, const std::string& uuid) {
+void check_mounted_ocfs2_and_o2hbmonitor(Lab& lab, const std::string& uuid) {
   const std::string found = lab.node(1).sh("mounted.ocfs2 -d");
   EXPECT_NE(found.find("o2cb"), std::string::npos) << found;
   EXPECT_NE(found.find(uuid), std::string::npos) << found;
@@ -47,7 +47,7 @@ void check_tools(Lab& lab, const std::string& uuid) {
   EXPECT_EQ(monitor.exit_status, 124) << "o2hbmonitor ended by itself: " << monitor.out << monitor.err;
 }
 
-void mount_and_work(Lab& lab) {
+void mount_and_verify_shared_write(Lab& lab) {
   on_each(lab.nodes(), [&](Node& node) { node.sh("mkdir -p /mnt && mount.ocfs2 /dev/shared0 /mnt", 120s); });
   lab.node(1).sh("echo from node1 > /mnt/file && sync /mnt/file");
   EXPECT_EQ(lab.node(2).sh("cat /mnt/file"), "from node1\n");
@@ -57,14 +57,14 @@ LAB_CASE(
     Tools, WorkAsTheyAreInUserMode, Nodes(2), Until(Ready::booted), Part("10"),
     Guards(
         "the unmodified ocfs2-tools of Debian can register a cluster, format, mount, monitor and unmount in user mode")) {
-  set_up(lab, HeartbeatMode::user);
+  configure_cluster_and_format_volume(lab, HeartbeatMode::user);
   const std::string uuid = lab.o2cb().uuid();
   EXPECT_EQ(lab.node(1).sh(fmt::format("cat {}/heartbeat/mode", kClusterDir)), "local\n");
   on_each(lab.nodes(),
           [&](Node& node) { node.sh(o2cb_script::make_region(lab.topology(), uuid, 2, node.number())); });
   lab.o2cb().wait_connected(lab.nodes(), {1, 2}, Deadline::in(60s));
-  mount_and_work(lab);
-  check_tools(lab, uuid);
+  mount_and_verify_shared_write(lab);
+  check_mounted_ocfs2_and_o2hbmonitor(lab, uuid);
   lab.step("unmount and remove the cluster");
   on_each(lab.nodes(), [&](Node& node) {
     node.sh("umount /mnt", 60s);
@@ -79,9 +79,9 @@ LAB_CASE(
     Tools, WorkAsTheyAreInDiskMode, Nodes(2), Until(Ready::booted),
     Guards(
         "the unmodified ocfs2-tools of Debian work with disk heartbeat, which starts at mount and stops at umount")) {
-  set_up(lab, HeartbeatMode::disk);
-  mount_and_work(lab);
-  check_tools(lab, lab.o2cb().uuid());
+  configure_cluster_and_format_volume(lab, HeartbeatMode::disk);
+  mount_and_verify_shared_write(lab);
+  check_mounted_ocfs2_and_o2hbmonitor(lab, lab.o2cb().uuid());
   on_each(lab.nodes(), [&](Node& node) {
     node.sh("umount /mnt", 60s);
     node.sh("o2cb unregister-cluster lab");

@@ -29,7 +29,7 @@ LAB_CASE(
   mounting->wait(Deadline::in(90s)).check();
   lab.o2cb().wait_domain(lab.nodes(), {1, 2}, Deadline::in(30s));
   EXPECT_TRUE(lab.events().since(before, line_of(0, "replay journal")).empty());
-  keep_working(lab);
+  expect_writable(lab);
 }
 
 LAB_CASE(
@@ -56,7 +56,7 @@ LAB_CASE(
   EXPECT_EQ(lab.region(member, uuid).link(2).substr(0, 2), "ok");
   lab.o2cb().mount(lab.node(2));
   lab.o2cb().wait_domain(lab.nodes(), {1, 2}, Deadline::in(30s));
-  keep_working(lab);
+  expect_writable(lab);
 }
 
 }  // namespace two_volumes_join_cases

@@ -11,11 +11,11 @@
 namespace o2lab {
 namespace walk_cases {
 
-constexpr int kSteps = 2000;
-constexpr int kNightlySteps = 100'000;
+constexpr int kRandomWalkSteps = 2000;
+constexpr int kNightlyRandomWalkSteps = 100'000;
 
 /// Checks that up and down events alternate for every node, both per region and globally.
-void check_events_alternate(Lab& lab, Node& node, size_t since) {
+void check_up_and_down_events_alternate(Lab& lab, Node& node, size_t since) {
   // Trace events arrive with a delay. This dummy call returns once the trace has caught up with it.
   EXPECT_EQ(lab.calls(node).write("/dev/null", "."), "ok");
   std::map<std::string, std::string> last;
@@ -45,7 +45,8 @@ void check_events_alternate(Lab& lab, Node& node, size_t since) {
 
 /// Returns the `o2work walk` command. Its seed derives from the seed of the run, so that --seed selects or
 /// repeats a walk.
-std::string walk_command(const Lab& lab, const Node& node, int steps, const std::string& extra_options) {
+std::string random_configfs_walk_command(const Lab& lab, const Node& node, int steps,
+                                         const std::string& extra_options) {
   return fmt::format("o2work walk --seed {} --ops {} {}",
                      lab.seed() * 16 + static_cast<uint64_t>(node.number()), steps, extra_options);
 }
@@ -57,7 +58,7 @@ void load_modules(Node& node) {
 
 /// Runs `command`, a random sequence of configfs operations (`o2work walk`). On failure, the message includes
 /// all operations that led to the failure.
-void run_walk(Lab& lab, Node& node, const std::string& command, int steps) {
+void run_random_configfs_walk(Lab& lab, Node& node, const std::string& command, int steps) {
   const CommandResult result = node.run(command, 120s + steps * 50ms);
   lab.step(result.out);
   EXPECT_TRUE(result.ok()) << node.name() << ": " << command << ": " << result.status_text() << "\n"
@@ -66,57 +67,60 @@ void run_walk(Lab& lab, Node& node, const std::string& command, int steps) {
 
 /// Runs a random sequence of configfs operations that also mounts and unmounts. Each node uses its own
 /// volume, because nodes that have no membership links to each other must not share a volume.
-void walk_with_mounts(Lab& lab, int steps) {
+void run_random_configfs_walk_with_mounts(Lab& lab, int steps) {
   on_each(lab.nodes(), load_modules);
   for (Node* node : lab.nodes()) node->sh(o2cb_script::mkfs(lab.topology(), node->number() - 1), 90s);
   const size_t since = lab.events().position();
   on_each(lab.nodes(), [&](Node& node) {
     const int volume = node.number() - 1;
-    run_walk(lab, node,
-             walk_command(lab, node, steps,
-                          fmt::format("--volume {} --uuid {} --directory /mnt --address {}",
-                                      o2cb_script::device(volume), lab.o2cb().uuid(volume),
-                                      o2cb_script::address(node.number()))),
-             steps);
+    run_random_configfs_walk(
+        lab, node,
+        random_configfs_walk_command(
+            lab, node, steps,
+            fmt::format("--volume {} --uuid {} --directory /mnt --address {}", o2cb_script::device(volume),
+                        lab.o2cb().uuid(volume), o2cb_script::address(node.number()))),
+        steps);
   });
-  for (Node* node : lab.nodes()) check_events_alternate(lab, *node, since);
+  for (Node* node : lab.nodes()) check_up_and_down_events_alternate(lab, *node, since);
 }
 
-void walk_concurrently(Lab& lab, int steps, int walkers) {
+void run_concurrent_random_configfs_walks(Lab& lab, int steps, int walkers) {
   on_each(lab.nodes(), load_modules);
   const size_t since = lab.events().position();
   on_each(lab.nodes(), [&](Node& node) {
-    run_walk(lab, node, walk_command(lab, node, steps, fmt::format("--walkers {}", walkers)), steps);
+    run_random_configfs_walk(
+        lab, node, random_configfs_walk_command(lab, node, steps, fmt::format("--walkers {}", walkers)),
+        steps);
   });
-  for (Node* node : lab.nodes()) check_events_alternate(lab, *node, since);
+  for (Node* node : lab.nodes()) check_up_and_down_events_alternate(lab, *node, since);
 }
 
 LAB_CASE(
     Walk, OneWalkerKnowsEveryAnswer, Nodes(1), Until(Ready::booted), Part("10"),
     Guards(
         "each of 2,000 random configfs, sysfs and mount operations returns exactly what the interface specifies")) {
-  walk_with_mounts(lab, kSteps);
+  run_random_configfs_walk_with_mounts(lab, kRandomWalkSteps);
 }
 
 LAB_CASE(
     Walk, EightWalkersAtOnce, Nodes(1), Until(Ready::booted), Part("10"),
     Guards(
         "eight threads that make and remove links, nodes and regions get no wrong result and no lost or duplicate event")) {
-  walk_concurrently(lab, kSteps, 8);
+  run_concurrent_random_configfs_walks(lab, kRandomWalkSteps, 8);
 }
 
 LAB_CASE(
     Walk, ThreeNodesWithMountsForLong, Nodes(3), Volumes(3), Until(Ready::booted), Part("10"), Nightly(),
     Guards(
         "random configfs, sysfs and mount operations on three nodes, 100,000 in all, return exactly what the interface specifies")) {
-  walk_with_mounts(lab, kNightlySteps / 3 + 1);
+  run_random_configfs_walk_with_mounts(lab, kNightlyRandomWalkSteps / 3 + 1);
 }
 
 LAB_CASE(
     Walk, SixteenWalkersForLong, Nodes(1), Until(Ready::booted), Part("10"), Nightly(),
     Guards(
         "sixteen threads that make 100,000 random operations get no wrong result and no lost or duplicate event")) {
-  walk_concurrently(lab, kNightlySteps, 16);
+  run_concurrent_random_configfs_walks(lab, kNightlyRandomWalkSteps, 16);
 }
 
 }  // namespace walk_cases

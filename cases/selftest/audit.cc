@@ -12,7 +12,7 @@ namespace audit_cases {
 
 /// Kills node 3 while a disk fault delays some of its writes. Returns once the other nodes have replayed the
 /// journal of node 3.
-void kill_with_held_writes(Lab& lab) {
+void kill_node_with_writes_in_flight(Lab& lab) {
   const auto writer = lab.append(lab.node(3), "/mnt/log3");
   writer->wait_for(10, 60s);
   lab.cluster().path(3).hang();
@@ -21,7 +21,7 @@ void kill_with_held_writes(Lab& lab) {
     log.refresh();
     const auto held = std::count_if(log.requests().begin(), log.requests().end(),
                                     [](const DiskRequest& r) { return r.changes_data() && !r.finished; });
-    return Seen{held > 0, "no write is held"};
+    return PredicateResult{held > 0, "no write is held"};
   });
   const size_t before = lab.events().position();
   lab.kill(lab.node(3));
@@ -31,14 +31,14 @@ void kill_with_held_writes(Lab& lab) {
 LAB_CASE(Audit, LateWriteOfAKilledNodeIsNamed, WithoutUmount(),
          Guards("the audit reports a delayed write that reaches the disk after its node was recovered")) {
   lab.expect_audit("no_write_after_fence", "node3 wrote to shared0 after node");
-  kill_with_held_writes(lab);
+  kill_node_with_writes_in_flight(lab);
   lab.step("release the writes that node 3 had in flight");
   lab.cluster().path(3).release();
 }
 
 LAB_CASE(Audit, WriteLostWithItsNodeIsNone, Nightly(),
          Guards("the audit does not report a pending write that is lost together with its node")) {
-  kill_with_held_writes(lab);
+  kill_node_with_writes_in_flight(lab);
   const auto survivor = lab.append(lab.node(1), "/mnt/log1");
   survivor->wait_for(10, 60s);
 }

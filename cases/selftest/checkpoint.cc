@@ -8,7 +8,7 @@ namespace o2lab {
 namespace checkpoint_cases {
 
 /// Returns the most recent "o2lab: ready" line on the console of `node`.
-std::string ready_line(Lab& lab, const Node& node) {
+std::string last_boot_ready_console_line(Lab& lab, const Node& node) {
   const std::vector<Event> lines = lab.events().since(0, [&](const Event& event) {
     return event.node == node.number() && event.is(event_type::kConsoleLine) &&
            event.fields.value("text", "").find("o2lab: ready node=") != std::string::npos;
@@ -40,7 +40,7 @@ LAB_CASE(Checkpoint, NobodyNoticesThatTimeStoodStill, OnStack("o2cb"),
   // starts there. Events that are marked "restored" are older than the checkpoint.
   const std::vector<Event> markers = lab.events().since(0, [](const Event& event) {
     return (event.source == event_source::kCase &&
-            (event.is(event_type::kCaseStarted) || event.is(event_type::kCaseBody))) ||
+            (event.is(event_type::kCaseStarted) || event.is(event_type::kCaseBodyStarted))) ||
            event.is(event_type::kCheckpointRestored);
   });
   const bool restored =
@@ -50,7 +50,7 @@ LAB_CASE(Checkpoint, NobodyNoticesThatTimeStoodStill, OnStack("o2cb"),
     const std::string what = event.fields.value("event", "");
     return event.at >= from.at && event.source == event_source::kTrace && what != "up" &&
            what != "connecting" && !event.fields.value("restored", false) &&
-           (event.is(event_type::kConnection) || event.is(event_type::kMembershipChange));
+           (event.is(event_type::kO2netConnectionChanged) || event.is(event_type::kMembershipChange));
   });
   for (const Event& event : changes)
     ADD_FAILURE() << "node" << event.node << ": " << event.kind << " " << event.fields.dump();
@@ -67,7 +67,8 @@ LAB_CASE(Checkpoint, NobodyNoticesThatTimeStoodStill, OnStack("o2cb"),
 
 LAB_CASE(Checkpoint, NodesBootWhereACaseAsksForIt, Nodes(1), Until(Ready::booted), FreshNodes(),
          Guards("a case that asks for freshly booted nodes gets them, and none from a checkpoint")) {
-  EXPECT_NE(ready_line(lab, lab.node(1)).find("boot="), std::string::npos) << ready_line(lab, lab.node(1));
+  EXPECT_NE(last_boot_ready_console_line(lab, lab.node(1)).find("boot="), std::string::npos)
+      << last_boot_ready_console_line(lab, lab.node(1));
 }
 
 }  // namespace checkpoint_cases

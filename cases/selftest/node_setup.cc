@@ -22,7 +22,7 @@ LAB_CASE(
   node.sh("modprobe dlm");
   lab.wait_until("the devices of the DLM in /dev/misc", 30s, [&] {
     const CommandResult modes = node.run("cd /dev/misc && stat -L -c %a dlm-control dlm-monitor dlm_plock");
-    return Seen{modes.out == "666\n666\n660\n", modes.out + modes.err};
+    return PredicateResult{modes.out == "666\n666\n660\n", modes.out + modes.err};
   });
   node.sh("modprobe -r dlm");
 }

@@ -12,7 +12,7 @@ namespace workload_cases {
 
 /// Lets every survivor run more operations, and then checks the recorded operations against what the
 /// survivors read.
-void continue_and_check(Lab& lab, History& history) {
+void continue_workload_and_check_history(Lab& lab, History& history) {
   for (const Node* node : lab.survivors())
     history.wait_for(node->number(), 30, lab.stack().bounds().dead_latest + 90s);
   history.stop();
@@ -26,12 +26,12 @@ std::unique_ptr<History> start_workload(Lab& lab, const HistoryPlan& plan = {}) 
   return history;
 }
 
-void kill_under_load(Lab& lab, const HistoryPlan& plan) {
+void kill_node_under_load(Lab& lab, const HistoryPlan& plan) {
   const auto history = start_workload(lab, plan);
   const size_t before = lab.events().position();
   lab.kill(lab.node(3));
   wait_dropped(lab, 1, 3, before, lab.stack().bounds().dead_latest + 30s);
-  continue_and_check(lab, *history);
+  continue_workload_and_check_history(lab, *history);
   EXPECT_EQ(lab.survivors().size(), 2u);
 }
 
@@ -40,21 +40,21 @@ LAB_CASE(
     Guards(
         "three nodes that append, overwrite, rename and increment a counter under one lock keep all data consistent")) {
   const auto history = start_workload(lab);
-  continue_and_check(lab, *history);
+  continue_workload_and_check_history(lab, *history);
 }
 
 LAB_CASE(
     Workload, KillOfOneOfThree,
     Guards(
         "a node that dies under load loses no acknowledged write, and its locks go to one survivor at a time")) {
-  kill_under_load(lab, {});
+  kill_node_under_load(lab, {});
 }
 
 LAB_CASE(
     Workload, KillOfOneOfThreeUnderFcntlLocks, OnStack("dlm"), Nightly(),
     Guards(
         "nodes that increment a counter under an fcntl lock lose no increment, even if one of them dies")) {
-  kill_under_load(lab, {.fcntl = true});
+  kill_node_under_load(lab, {.fcntl = true});
 }
 
 LAB_CASE(
@@ -64,14 +64,14 @@ LAB_CASE(
   const auto history = start_workload(lab);
   lab.kill(lab.node(3));
   remove_links_of(lab, 3);
-  continue_and_check(lab, *history);
+  continue_workload_and_check_history(lab, *history);
 }
 
 LAB_CASE(
     Workload, PowerFailureOfAll, OnStack("o2cb"),
     Guards(
         "when the power fails for all nodes and the disk loses a random part of its cache, no acknowledged write of any kind is lost, whichever node restarts first")) {
-  flush_on_sync(lab);
+  remount_with_write_barriers(lab);
   const auto history = start_workload(lab);
   const UnsyncedWork unsynced(lab);
   lab.step("the power fails");
@@ -88,10 +88,10 @@ LAB_CASE(
     Guards(
         "a node under load that loses its peers is fenced, and no acknowledged write of either side is lost")) {
   const auto history = start_workload(lab);
-  auto fence = expect_end_of_cut_off(lab, lab.node(3));
+  auto fence = expect_isolated_node_fenced(lab, lab.node(3));
   const Undo cut = lab.cut({3}, {1, 2});
   fence.wait();
-  continue_and_check(lab, *history);
+  continue_workload_and_check_history(lab, *history);
 }
 
 LAB_CASE(
@@ -102,7 +102,7 @@ LAB_CASE(
   lab.let_pass("the network is split", lab.topology().quorum_decision_latest());
   lab.kill(lab.node(3));
   remove_links_of(lab, 3);
-  continue_and_check(lab, *history);
+  continue_workload_and_check_history(lab, *history);
 }
 
 LAB_CASE(Workload, DiskHangAndFence, OnStack("o2cb"), Nightly(),
@@ -115,7 +115,7 @@ LAB_CASE(Workload, DiskHangAndFence, OnStack("o2cb"), Nightly(),
   auto fence = lab.expect_fence(lab.node(3), Cause::disk_timeout, disk_timeout_window(lab));
   const Undo hung = lab.hang_disk(lab.node(3));
   fence.wait();
-  continue_and_check(lab, *history);
+  continue_workload_and_check_history(lab, *history);
   lab.check_appended(lab.node(1), *writer);
 }
 
@@ -126,7 +126,7 @@ LAB_CASE(Workload, DiskHangAndFenceInUserMode, Nightly(), UserMode(), Part("10")
   lab.let_pass("the disk of node 3 hangs", lab.topology().write_timeout_latest());
   lab.kill(lab.node(3));
   remove_links_of(lab, 3);
-  continue_and_check(lab, *history);
+  continue_workload_and_check_history(lab, *history);
 }
 
 }  // namespace workload_cases

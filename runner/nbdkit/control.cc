@@ -16,17 +16,17 @@ constexpr size_t kMaxLineLength = 4096;
 
 }  // namespace
 
-Control::Control(const std::string& socket, Handler handler)
+ControlServer::ControlServer(const std::string& socket, Handler handler)
     : handler_(std::move(handler)), listener_(listen_unix(socket)) {
-  thread_ = std::thread([this] { serve(); });
+  thread_ = std::thread([this] { run_server_loop(); });
 }
 
-Control::~Control() {
+ControlServer::~ControlServer() {
   stop_.raise();
   thread_.join();
 }
 
-void Control::serve() noexcept {
+void ControlServer::run_server_loop() noexcept {
   while (!stop_.raised()) {
     try {
       poll_once();
@@ -36,7 +36,7 @@ void Control::serve() noexcept {
   }
 }
 
-void Control::poll_once() {
+void ControlServer::poll_once() {
   std::vector<pollfd> watched{{stop_.get(), POLLIN, 0}, {listener_.get(), POLLIN, 0}};
   for (const Client& client : clients_) watched.push_back({client.fd.get(), POLLIN, 0});
   if (::poll(watched.data(), watched.size(), -1) <= 0) return;
@@ -48,7 +48,7 @@ void Control::poll_once() {
   if (fd) clients_.push_back({std::move(fd), ""});
 }
 
-bool Control::serve_client(Client& client) {
+bool ControlServer::serve_client(Client& client) {
   std::array<char, 512> buffer;
   const ssize_t n = ::recv(client.fd.get(), buffer.data(), buffer.size(), 0);
   if (n < 0 && errno == EINTR) return true;

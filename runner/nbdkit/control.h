@@ -13,22 +13,22 @@ namespace o2lab {
 
 /// The server of the control socket. It serves any number of clients, one command at a time. Each command and
 /// each reply is one line.
-class Control {
+class ControlServer {
  public:
   using Handler = std::function<std::string(const std::string&)>;
 
   /// Throws ErrorKind::infra if the socket cannot be created.
-  Control(const std::string& socket, Handler handler);
-  ~Control();
-  Control(const Control&) = delete;
-  Control& operator=(const Control&) = delete;
+  ControlServer(const std::string& socket, Handler handler);
+  ~ControlServer();
+  ControlServer(const ControlServer&) = delete;
+  ControlServer& operator=(const ControlServer&) = delete;
 
  private:
   struct Client {
     UniqueFd fd;
     std::string partial_line;
   };
-  void serve() noexcept;
+  void run_server_loop() noexcept;
   void poll_once();
   /// Reads from a client and replies to its complete commands. Returns false if the client must be
   /// disconnected.

@@ -43,13 +43,13 @@ std::string control_socket;
 std::string cached_disk;
 std::optional<WriteCache> write_cache;
 std::optional<RequestLog> request_log;
-std::optional<Gate> gate;
-std::optional<Control> control;
+std::optional<RequestGate> gate;
+std::optional<ControlServer> control;
 std::atomic<uint64_t> connections;
 
 /// Implements the action `stale`: a read cache in the path that does not see the writes of other nodes. Each
 /// rule has its own cache, which starts empty.
-class StaleCaches {
+class StaleReadCaches {
  public:
   /// Replaces the sectors in `bytes` that are cached with their cached content, and caches the other sectors.
   void read(int rule, uint64_t offset, std::span<std::byte> bytes) {
@@ -64,7 +64,7 @@ class StaleCaches {
   }
   /// Updates a rule's cache after a write by this node. `content` is the written data; it is empty for trim
   /// and zero requests.
-  void written(int rule, uint64_t offset, uint64_t length, std::span<const std::byte> content) {
+  void update_after_write(int rule, uint64_t offset, uint64_t length, std::span<const std::byte> content) {
     const std::lock_guard lock(mutex_);
     Cache& cache = caches_[rule];
     cache.erase(cache.lower_bound(offset - offset % kSector), cache.lower_bound(offset + length));
@@ -72,7 +72,7 @@ class StaleCaches {
          at + kSector <= content.size() && cache.size() < kMaxSectors; at += kSector)
       std::copy_n(&content[at], kSector, cache[offset + at].begin());
   }
-  void forget(std::optional<int> rule) {
+  void drop_cache(std::optional<int> rule) {
     const std::lock_guard lock(mutex_);
     std::erase_if(caches_, [&](const auto& one) { return !rule || one.first == *rule; });
   }
@@ -85,10 +85,10 @@ class StaleCaches {
   std::mutex mutex_;
   std::map<int, Cache> caches_;
 };
-StaleCaches stale_caches;
+StaleReadCaches stale_caches;
 
-void note(const std::string& text) {
-  if (request_log) request_log->note(text);
+void log_note(const std::string& text) {
+  if (request_log) request_log->log_note(text);
 }
 
 struct Connection {
@@ -98,7 +98,7 @@ struct Connection {
 
 /// Runs `work` and converts an exception to an nbdkit error. Returns 0 or -1, as nbdkit's callbacks do.
 template <class Work>
-int guarded(const Work& work) noexcept {
+int run_catching_exceptions(const Work& work) noexcept {
   try {
     work();
     return 0;
@@ -113,23 +113,23 @@ std::string set_rule(const std::string& arguments) {
   const auto [end, error] = std::from_chars(arguments.data(), arguments.data() + arguments.size(), number);
   if (error != std::errc()) return "error: the rule number is missing or invalid: use `set NUMBER RULE`";
   const DiskRule rule = parse_disk_rule(std::string_view(end, arguments.data() + arguments.size()));
-  gate->set(number, rule);
-  note(fmt::format("rule {} {}", number, text_of(rule)));
+  gate->set_rule(number, rule);
+  log_note(fmt::format("rule {} {}", number, text_of(rule)));
   return "ok";
 }
 
 std::string clear_rule(const std::string& arguments) {
   // Log first, so that the completions of the released requests follow this line in the log.
-  note("rule-over " + arguments);
+  log_note("rule-over " + arguments);
   if (arguments == "all") {
-    gate->clear_all();
-    stale_caches.forget({});
+    gate->clear_all_rules();
+    stale_caches.drop_cache({});
     return "ok";
   }
   const std::optional<int> number = parse_number<int>(arguments);
   if (!number) return "error: the rule number is invalid: use `clear NUMBER` or `clear all`";
-  const bool existed = gate->clear(*number);
-  stale_caches.forget(*number);
+  const bool existed = gate->clear_rule(*number);
+  stale_caches.drop_cache(*number);
   return existed ? "ok" : "error: no such rule";
 }
 
@@ -138,7 +138,7 @@ std::string handle_command(const std::string& command) noexcept {
     if (command.starts_with("set ")) return set_rule(command.substr(4));
     if (command.starts_with("clear ")) return clear_rule(command.substr(6));
     if (command == "state") {
-      const Gate::Load load = gate->load();
+      const RequestGate::HoldStats load = gate->hold_stats();
       return fmt::format("ok held={} most={} rules={}", load.held, load.max_held, load.rules);
     }
     return "error: unknown command: use `set NUMBER RULE`, `clear NUMBER|all` or `state`";
@@ -157,8 +157,8 @@ int on_config(nbdkit_next_config* next, nbdkit_backend* data, const char* key, c
   if (to == nullptr && name != "o2lab-clock") return next(data, key, value);
   const std::unique_ptr<char, decltype(&std::free)> path(nbdkit_absolute_path(value), &std::free);
   if (!path) return -1;
-  if (name == "o2lab-clock") return guarded([&] { follow_clock(path.get()); });
-  return guarded([&] { *to = path.get(); });
+  if (name == "o2lab-clock") return run_catching_exceptions([&] { attach_to_lab_clock(path.get()); });
+  return run_catching_exceptions([&] { *to = path.get(); });
 }
 
 int on_config_complete(nbdkit_next_config_complete* next, nbdkit_backend* data) {
@@ -170,7 +170,7 @@ int on_config_complete(nbdkit_next_config_complete* next, nbdkit_backend* data) 
 }
 
 int on_get_ready(int) {
-  return guarded([] {
+  return run_catching_exceptions([] {
     if (!log_file.empty()) request_log.emplace(log_file, RequestLog::Limits{});
     if (!cached_disk.empty()) write_cache.emplace(cached_disk);
     gate.emplace();
@@ -180,8 +180,8 @@ int on_get_ready(int) {
 // nbdkit already listens on the NBD socket here (server/main.c, start_serving). So a reply on the control
 // socket proves that QEMU can connect.
 int on_after_fork(nbdkit_backend*) {
-  return guarded([] {
-    note("ready");
+  return run_catching_exceptions([] {
+    log_note("ready");
     control.emplace(control_socket, handle_command);
   });
 }
@@ -193,7 +193,7 @@ void on_cleanup(nbdkit_backend*) {
 void* on_open(nbdkit_next_open* next, nbdkit_context* context, int readonly, const char* name, int) {
   if (next(context, readonly, name) != 0) return nullptr;
   std::unique_ptr<Connection> connection;
-  if (guarded([&] { connection = std::make_unique<Connection>(); }) != 0) return nullptr;
+  if (run_catching_exceptions([&] { connection = std::make_unique<Connection>(); }) != 0) return nullptr;
   return connection.release();
 }
 
@@ -222,15 +222,16 @@ int handle_request(void* handle, const NbdRequest& request, int* err, const Call
                                (request.flags & NBDKIT_FLAG_FUA) != 0, request.content);
     int result = -1;
     *err = EIO;
-    const Gate::Pass pass = gate->enter(request.write, request.offset, request.length);
+    const RequestGate::RequestPermit pass =
+        gate->admit_request(request.write, request.offset, request.length);
     if (pass) {
       std::optional<WriteCache::Write> write;
       if (request.write && write_cache)
         write.emplace(*write_cache, request.offset, request.length, (request.flags & NBDKIT_FLAG_FUA) != 0);
       result = call();
-      if (const auto rule = pass.changed_by(DiskRule::Action::stale); rule && result == 0) {
+      if (const auto rule = pass.altering_rule_number(DiskRule::Action::stale); rule && result == 0) {
         if (request.write)
-          stale_caches.written(*rule, request.offset, request.length, request.content);
+          stale_caches.update_after_write(*rule, request.offset, request.length, request.content);
         else
           stale_caches.read(*rule, request.offset, request.read_buffer);
       }
@@ -278,16 +279,19 @@ int on_cache(nbdkit_next* next, void* handle, uint32_t count, uint64_t offset, u
 int on_flush(nbdkit_next* next, void* handle, uint32_t flags, int* err) noexcept {
   auto& connection = *static_cast<Connection*>(handle);
   const uint64_t id = ++connection.requests;
-  const uint64_t covered = write_cache ? write_cache->written() : 0;
+  const uint64_t covered = write_cache ? write_cache->completed_write_position() : 0;
   if (request_log)
-    guarded([&] { request_log->log_request(connection.number, id, "flush", 0, 0, false, {}); });
+    run_catching_exceptions(
+        [&] { request_log->log_request(connection.number, id, "flush", 0, 0, false, {}); });
   int result = next->flush(next, flags, err);
-  if (result == 0 && write_cache && guarded([&] { write_cache->flushed(covered); }) != 0) {
+  if (result == 0 && write_cache &&
+      run_catching_exceptions([&] { write_cache->record_flush(covered); }) != 0) {
     result = -1;
     *err = EIO;
   }
   if (request_log)
-    guarded([&] { request_log->log_completion(connection.number, id, result == 0 ? 0 : *err); });
+    run_catching_exceptions(
+        [&] { request_log->log_completion(connection.number, id, result == 0 ? 0 : *err); });
   return result;
 }
 
@@ -302,7 +306,7 @@ o2lab-clock=<FILE>      Use the lab clock in FILE.
 o2lab-control=<SOCKET>  Accept fault commands on SOCKET (required).)";
   out.config = on_config;
   out.config_complete = on_config_complete;
-  out.get_ready = on_get_ready;
+  out.prepare_for_case = on_get_ready;
   out.after_fork = on_after_fork;
   out.cleanup = on_cleanup;
   out.open = on_open;

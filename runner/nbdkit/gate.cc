@@ -7,7 +7,7 @@
 
 namespace o2lab {
 
-Gate::Pass Gate::enter(bool write, uint64_t offset, uint64_t length) {
+RequestGate::RequestPermit RequestGate::admit_request(bool write, uint64_t offset, uint64_t length) {
   using Kind = DiskRules::Decision::Kind;
   DiskRules::Request request{write, offset, length, {}};
   std::unique_lock lock(mutex_);
@@ -15,59 +15,60 @@ Gate::Pass Gate::enter(bool write, uint64_t offset, uint64_t length) {
     const DiskRules::Decision decision = rules_.evaluate(request, Clock::now());
     if (decision.kind == Kind::fail) return {};
     if (decision.kind == Kind::go) return {this, in_flight_.insert(in_flight_.end(), std::move(request))};
-    load_.max_held = std::max(load_.max_held, ++load_.held);
-    const uint64_t generation = generation_;
+    hold_stats_.max_held = std::max(hold_stats_.max_held, ++hold_stats_.held);
+    const uint64_t generation = wake_count_;
     if (decision.kind == Kind::hang)
-      changed_.wait(lock);
+      rules_changed_.wait(lock);
     else
-      wait_until(changed_, lock, decision.until);
-    --load_.held;
-    if (generation != generation_ && asleep_ > 0 && --asleep_ == 0) progress_.notify_all();
+      wait_until(rules_changed_, lock, decision.until);
+    --hold_stats_.held;
+    if (generation != wake_count_ && unevaluated_requests_ > 0 && --unevaluated_requests_ == 0)
+      request_progress_.notify_all();
   }
 }
 
-void Gate::wake(std::unique_lock<std::mutex>& lock) {
-  ++generation_;
-  asleep_ = load_.held;
-  changed_.notify_all();
-  progress_.wait(lock, [&] { return asleep_ == 0; });
+void RequestGate::wake_blocked_requests(std::unique_lock<std::mutex>& lock) {
+  ++wake_count_;
+  unevaluated_requests_ = hold_stats_.held;
+  rules_changed_.notify_all();
+  request_progress_.wait(lock, [&] { return unevaluated_requests_ == 0; });
 }
 
-void Gate::leave(std::list<DiskRules::Request>::iterator request) {
+void RequestGate::finish_request(std::list<DiskRules::Request>::iterator request) {
   const std::lock_guard lock(mutex_);
   in_flight_.erase(request);
-  progress_.notify_all();
+  request_progress_.notify_all();
 }
 
-void Gate::set(int number, const DiskRule& rule) {
+void RequestGate::set_rule(int number, const DiskRule& rule) {
   std::unique_lock lock(mutex_);
   rules_.set(number, rule);
-  load_.max_held = load_.held;
-  changed_.notify_all();
-  progress_.wait(lock, [&] {
+  hold_stats_.max_held = hold_stats_.held;
+  rules_changed_.notify_all();
+  request_progress_.wait(lock, [&] {
     return std::none_of(in_flight_.begin(), in_flight_.end(), [&](const DiskRules::Request& request) {
-      return rule.is_for(request.write, request.offset, request.length);
+      return rule.matches(request.write, request.offset, request.length);
     });
   });
 }
 
-bool Gate::clear(int number) {
+bool RequestGate::clear_rule(int number) {
   std::unique_lock lock(mutex_);
   const bool existed = rules_.clear(number);
-  wake(lock);
+  wake_blocked_requests(lock);
   return existed;
 }
 
-void Gate::clear_all() {
+void RequestGate::clear_all_rules() {
   std::unique_lock lock(mutex_);
   rules_.clear_all();
-  wake(lock);
+  wake_blocked_requests(lock);
 }
 
-Gate::Load Gate::load() {
+RequestGate::HoldStats RequestGate::hold_stats() {
   const std::lock_guard lock(mutex_);
-  load_.rules = rules_.size();
-  return load_;
+  hold_stats_.rules = rules_.size();
+  return hold_stats_;
 }
 
 }  // namespace o2lab

@@ -12,61 +12,63 @@
 namespace o2lab {
 
 /// Blocks nbdkit's request threads for as long as the rules require. Thread-safe.
-class Gate {
+class RequestGate {
  public:
-  class Pass;
+  class RequestPermit;
 
   /// Blocks until the request may proceed or must fail. An admitted request counts as in flight while the
   /// returned RequestPermit exists.
-  Pass enter(bool write, uint64_t offset, uint64_t length);
+  RequestPermit admit_request(bool write, uint64_t offset, uint64_t length);
 
   /// Adds a rule, and waits until no matching request is in flight any more.
-  void set(int number, const DiskRule& rule);
-  bool clear(int number);
-  void clear_all();
+  void set_rule(int number, const DiskRule& rule);
+  bool clear_rule(int number);
+  void clear_all_rules();
 
-  struct Load {
+  struct HoldStats {
     size_t held = 0;      ///< number of requests that are blocked now
     size_t max_held = 0;  ///< maximum of `held` since the last set_rule()
     size_t rules = 0;
   };
-  Load load();
+  HoldStats hold_stats();
 
  private:
-  void leave(std::list<DiskRules::Request>::iterator request);
+  void finish_request(std::list<DiskRules::Request>::iterator request);
   /// Wakes all blocked requests, and waits until each has been evaluated against the current rules. A rule
   /// that is set afterwards then cannot catch a request that was just released.
-  void wake(std::unique_lock<std::mutex>& lock);
+  void wake_blocked_requests(std::unique_lock<std::mutex>& lock);
 
   std::mutex mutex_;
-  std::condition_variable changed_;  ///< notified when the rules change
+  std::condition_variable rules_changed_;  ///< notified when the rules change
   /// notified when a request completes, or when all blocked requests have been evaluated again
-  std::condition_variable progress_;
+  std::condition_variable request_progress_;
   DiskRules rules_;
   std::list<DiskRules::Request> in_flight_;
-  Load load_;
-  uint64_t generation_ = 0;  ///< incremented each time that the blocked requests are woken
-  size_t asleep_ = 0;  ///< number of blocked requests that were woken but have not been evaluated again yet
+  HoldStats hold_stats_;
+  uint64_t wake_count_ = 0;  ///< incremented each time that the blocked requests are woken
+  size_t unevaluated_requests_ =
+      0;  ///< number of blocked requests that were woken but have not been evaluated again yet
 };
 
-class Gate::Pass {
+class RequestGate::RequestPermit {
  public:
-  Pass() = default;  ///< an empty permit, which converts to false: the request must fail
-  Pass(Gate* gate, std::list<DiskRules::Request>::iterator request) : gate_(gate), request_(request) {}
-  Pass(const Pass&) = delete;
-  Pass& operator=(const Pass&) = delete;
-  ~Pass() {
-    if (gate_ != nullptr) gate_->leave(request_);
+  RequestPermit() = default;  ///< an empty permit, which converts to false: the request must fail
+  RequestPermit(RequestGate* gate, std::list<DiskRules::Request>::iterator request)
+      : gate_(gate), request_(request) {}
+  RequestPermit(const RequestPermit&) = delete;
+  RequestPermit& operator=(const RequestPermit&) = delete;
+  ~RequestPermit() {
+    if (gate_ != nullptr) gate_->finish_request(request_);
   }
   explicit operator bool() const { return gate_ != nullptr; }
   /// Returns the number of the rule with this action that applies to the request, if there is one.
-  std::optional<int> changed_by(DiskRule::Action action) const {
+  std::optional<int> altering_rule_number(DiskRule::Action action) const {
     const auto found = request_->changes.find(action);
     return found == request_->changes.end() ? std::nullopt : std::optional(found->second);
   }
 
  private:
-  Gate* gate_ = nullptr;
+  RequestGate* gate_ = nullptr;
   std::list<DiskRules::Request>::iterator request_;
 };
 

@@ -16,7 +16,7 @@ namespace {
 
 /// Encodes bytes as hex without the trailing zeros, which saves space: a heartbeat uses 28 of its block's 512
 /// bytes.
-std::string hex_of(std::span<const std::byte> bytes) {
+std::string hex_without_trailing_zeros(std::span<const std::byte> bytes) {
   while (!bytes.empty() && bytes.back() == std::byte{0}) bytes = bytes.first(bytes.size() - 1);
   constexpr std::string_view kDigits = "0123456789abcdef";
   std::string out;
@@ -34,27 +34,28 @@ RequestLog::RequestLog(const std::string& file, Limits limits) : limits_(limits)
   fd_ = UniqueFd(::open(file.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644));
   struct stat status {};
   if (!fd_ || ::fstat(fd_.get(), &status) != 0) fail_errno("open " + file);
-  written_ = static_cast<uint64_t>(status.st_size);
+  bytes_written_ = static_cast<uint64_t>(status.st_size);
 }
 
 void RequestLog::write_line(std::string_view text) {
   const std::lock_guard lock(mutex_);
-  if (full_) return;
+  if (size_limit_reached_) return;
   std::string out = fmt::format("{} {}\n", to_ns(Clock::now()), text);
-  full_ = written_ + out.size() > limits_.bytes;
-  if (full_) out = fmt::format("{} full\n", to_ns(Clock::now()));
+  size_limit_reached_ = bytes_written_ + out.size() > limits_.bytes;
+  if (size_limit_reached_) out = fmt::format("{} full\n", to_ns(Clock::now()));
   // The previous write failed, probably on a full disk. A "full" line informs the reader that lines are
   // missing.
-  if (lost_) out = fmt::format("\n{} full\n{}", to_ns(Clock::now()), out);
+  if (last_write_failed_) out = fmt::format("\n{} full\n{}", to_ns(Clock::now()), out);
   const ssize_t n = ::write(fd_.get(), out.data(), out.size());
-  if (n > 0) written_ += static_cast<uint64_t>(n);
-  lost_ = n != static_cast<ssize_t>(out.size());
+  if (n > 0) bytes_written_ += static_cast<uint64_t>(n);
+  last_write_failed_ = n != static_cast<ssize_t>(out.size());
 }
 
 void RequestLog::log_request(uint64_t connection, uint64_t id, std::string_view kind, uint64_t offset,
                              uint64_t length, bool fua, std::span<const std::byte> content) {
   std::string text = fmt::format("{}.{} {} {} {}{}", connection, id, kind, offset, length, fua ? " fua" : "");
-  if (!content.empty() && content.size() <= limits_.content) text += " data=" + hex_of(content);
+  if (!content.empty() && content.size() <= limits_.content)
+    text += " data=" + hex_without_trailing_zeros(content);
   write_line(text);
 }
 
@@ -64,7 +65,7 @@ void RequestLog::log_completion(uint64_t connection, uint64_t id, int error) {
   write_line(fmt::format("{}.{} failed {}", connection, id, name == nullptr ? "unknown" : name));
 }
 
-void RequestLog::note(std::string_view text) {
+void RequestLog::log_note(std::string_view text) {
   write_line(text);
 }
 

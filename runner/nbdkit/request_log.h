@@ -28,7 +28,7 @@ class RequestLog {
                    bool fua, std::span<const std::byte> content);
   void log_completion(uint64_t connection, uint64_t id, int error);
   /// Logs a line that is not about a request, such as "ready" or "rule …".
-  void note(std::string_view text);
+  void log_note(std::string_view text);
 
  private:
   void write_line(std::string_view text);
@@ -36,9 +36,9 @@ class RequestLog {
   std::mutex mutex_;
   UniqueFd fd_;
   Limits limits_;
-  uint64_t written_ = 0;
-  bool full_ = false;
-  bool lost_ = false;  ///< the last line was not written completely
+  uint64_t bytes_written_ = 0;
+  bool size_limit_reached_ = false;
+  bool last_write_failed_ = false;  ///< the last line was not written completely
 };
 
 }  // namespace o2lab

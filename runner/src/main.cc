@@ -73,8 +73,8 @@ constexpr CommandRow kCommands[] = {
 
 int run_command_line(int argc, char** argv) {
   CommandLine line{argv[0], {argv + 1, argv + argc}, {}, {}};
-  recall_resumed_run(line);
-  const std::optional<std::vector<std::string>> words = take_gtest_flags(line.program, line.args);
+  restore_resumed_command_line(line);
+  const std::optional<std::vector<std::string>> words = consume_gtest_flags(line.program, line.args);
   line.shard = gtest_shard();
   if (!words) return 0;
   std::vector<std::pair<const char*, const char*>> helps;
@@ -86,7 +86,7 @@ int run_command_line(int argc, char** argv) {
   for (const CommandRow& row : kCommands)
     if (!words->empty() && words->front() == row.name) return row.run(args);
   if (args.parse())
-    fail(ErrorKind::input, "the command must be the first argument: see {} --help", typed_program());
+    fail(ErrorKind::input, "the command must be the first argument: see {} --help", invoked_program_name());
   return 0;
 }
 

@@ -25,7 +25,7 @@ LAB_CASE(
   const auto starting = lab.node(1).start(fmt::format("ocfs2_hb_ctl -S -d {} svc", o2cb_script::device(0)));
   lab.wait_until("node 2 to see node 1 and begin to connect", 60s, [&] {
     const NodeSet live = lab.o2cb().live_nodes(lab.node(2));
-    return Seen{live.count(1) != 0, "it sees " + text_of(live)};
+    return PredicateResult{live.count(1) != 0, "it sees " + text_of(live)};
   });
   // A single command clears and sets the node's configfs attribute "local", because a heartbeat thread exits
   // if it sees the attribute cleared.

@@ -16,7 +16,7 @@ LAB_CASE(
     const RemoteProcess& reader = *readers.emplace_back(node->start(
         "cat /mnt/file >/dev/null && exec 9</mnt/file && echo open && read go && dd iflag=direct bs=4k of=/dev/null status=none <&9"));
     lab.wait_until(node->name() + " to open the file", 30s, [&] {
-      return Seen{!reader.lines().empty(), "it has not"};
+      return PredicateResult{!reader.lines().empty(), "it has not"};
     });
   }
   lab.kill(lab.node(3));

@@ -13,7 +13,7 @@ LAB_CASE(
   const auto master =
       lab.node(3).start("exec 9>/mnt/lock; flock 9; flock -u 9; touch /run/master; sleep infinity");
   lab.wait_until("node 3 to master the lock", 30s, [&] {
-    return Seen{lab.node(3).run("test -e /run/master").ok(), "not yet"};
+    return PredicateResult{lab.node(3).run("test -e /run/master").ok(), "not yet"};
   });
   const auto held = lab.lock(lab.node(2), "/mnt/lock");
   held->wait_granted(30s);

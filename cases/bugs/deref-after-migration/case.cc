@@ -16,11 +16,11 @@ LAB_CASE(
   const auto second = lab.node(2).start("umount -i /mnt");
   lab.wait_until("node 1 to see that node 2 is leaving", 30s, [&] {
     const NodeSet leaving = lab.o2cb().domain_map(lab.node(1), "Exit Domain Map");
-    return Seen{leaving.count(2) != 0, text_of(leaving)};
+    return PredicateResult{leaving.count(2) != 0, text_of(leaving)};
   });
   lab.o2cb().umount(lab.node(1));
   second->wait(Deadline::in(60s)).check();
-  keep_working(lab, lab.nodes({3}));
+  expect_writable(lab, lab.nodes({3}));
   for (Node* node : lab.nodes({1, 2})) lab.o2cb().mount(*node);
 }
 

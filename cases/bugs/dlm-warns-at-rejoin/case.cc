@@ -14,7 +14,7 @@ LAB_CASE(
   lab.let_pass("the mount waits for node 3", 20s);
   lab.signal(lab.node(3), "dlm_controld", "CONT");
   mount->wait(Deadline::in(60s)).check();
-  keep_working(lab);
+  expect_writable(lab);
   // The case looks for the "shutdown stuck" message and not for the kernel WARNING, because the WARNING
   // appears only with a certain order of the DLM messages.
   const auto stuck = lab.events().since(before, line_of(0, "because shutdown stuck"));

@@ -23,7 +23,7 @@ LAB_CASE(
   fence.wait();
   wanted->wait_granted(30s);
   wait_replayed(lab, 3, before, 60s);
-  if (granted_before_fence) lab.fail_by_data("nodes 2 and 3 have one exclusive fcntl lock");
+  if (granted_before_fence) lab.fail_with_data_corruption("nodes 2 and 3 have one exclusive fcntl lock");
 }
 
 }  // namespace

@@ -22,9 +22,9 @@ LAB_CASE(Bug, FsStateAfterRecovery, Nightly(), Nodes(1), kPoisonFreedMemory,
     // ocfs2_dismount_volume().
     lab.wait_until("the umount to release its slot", 60s, [&] {
       const std::string stack = node.run("cat /proc/$(pidof umount)/stack").out;
-      return Seen{stack.find("ocfs2_put_slot") != std::string::npos ||
-                      stack.find("ocfs2_sync_blockdev") != std::string::npos,
-                  stack};
+      return PredicateResult{stack.find("ocfs2_put_slot") != std::string::npos ||
+                                 stack.find("ocfs2_sync_blockdev") != std::string::npos,
+                             stack};
     });
     node.run("cat " + file);
   }

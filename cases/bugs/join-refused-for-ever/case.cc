@@ -18,12 +18,12 @@ LAB_CASE(
   lab.wait_until("node 2 to join", 30s, [&] {
     const CommandResult seen =
         member.run(fmt::format("grep 'Joining Node: 2$' /sys/kernel/debug/o2dlm/{}/dlm_state", uuid));
-    return Seen{seen.ok(), seen.out};
+    return PredicateResult{seen.ok(), seen.out};
   });
   lab.let_pass("time for node 2 to send its node map to node 1", 3s);
   EXPECT_EQ(lab.region(member, uuid).unlink(2).substr(0, 2), "ok");
   lab.wait_until("the mount on node 2 to end", 40s, [&] {
-    return Seen{!mounting->running(), "it is still running"};
+    return PredicateResult{!mounting->running(), "it is still running"};
   });
   EXPECT_FALSE(mounting->wait(Deadline::in(1s)).ok()) << "the mount succeeded";
   lab.o2cb().mount(lab.node(3));

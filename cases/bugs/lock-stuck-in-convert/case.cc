@@ -22,7 +22,7 @@ LAB_CASE(Bug, LockStuckInConvert, Nightly(), Nodes(3),
     const std::string queued =
         lab.node(1).sh("grep -A 12 '^NAME:F' /sys/kernel/debug/o2dlm/" + lab.o2cb().uuid() +
                        "/locking_state | grep -c '^LOCK:[0-9]*,1,[0-9-]*,[0-9-]*,2,' || true");
-    return Seen{queued == "1\n", queued};
+    return PredicateResult{queued == "1\n", queued};
   });
   lab.kill(lab.node(1));
   lab.o2cb().wait_domain(lab.nodes({2, 3}), {2, 3}, Deadline::in(lab.topology().dead_latest() + 60s));

@@ -12,7 +12,7 @@ namespace {
 /// How long a mount waits for connections to all heartbeating nodes (o2cb_cluster_check(),
 /// fs/ocfs2/stack_o2cb.c), and how long it takes to start or stop its heartbeat.
 constexpr Duration kMountConnectTimeout = 60s;
-constexpr Duration kHeartbeatStartOrStop = 20s;
+constexpr Duration kHeartbeatStartStopTime = 20s;
 
 LAB_CASE(
     Bug, NoFenceWithTwoVolumes, Nightly(), Volumes(2), Until(Ready::o2cb),
@@ -27,7 +27,7 @@ LAB_CASE(
   lab.let_pass("time for node 2 to scan for orphans", 5s);
   lab.step("cut all links, and mount the other volume on node 2");
   const Duration max_decision_delay =
-      std::max(lab.topology().quorum_decision_latest(), kMountConnectTimeout + 2 * kHeartbeatStartOrStop);
+      std::max(lab.topology().quorum_decision_latest(), kMountConnectTimeout + 2 * kHeartbeatStartStopTime);
   auto fence =
       lab.expect_fence(lab.node(2), Cause::quorum,
                        between(lab.topology().quorum_decision_earliest(), max_decision_delay + kHostSlack));
@@ -35,7 +35,7 @@ LAB_CASE(
   const std::string second = o2cb_script::mount_point(1);
   const auto mounting = lab.o2cb().begin_mount(lab.node(2), 1);
   fence.wait();
-  keep_working(lab, lab.nodes({1}));
+  expect_writable(lab, lab.nodes({1}));
   lab.node(3).sh(fmt::format("touch {0}/after && sync {0}/after", second), 60s);
 }
 

@@ -14,7 +14,7 @@ LAB_CASE(
   }
   const size_t before = lab.events().position();
   lab.cluster().host_power().set(HostPower::Supply::holds);
-  lab.let_pass("the nodes reconnect", 3 * time_for_any_decision(lab));
+  lab.let_pass("the nodes reconnect", 3 * time_to_detect_and_fence(lab));
   // A fence request shows that the cluster is recovering, which also counts as success.
   if (lab.events().since(before, is_fence_request).empty())
     lab.lock(lab.node(1), "/mnt/lock")->wait_granted(20s);

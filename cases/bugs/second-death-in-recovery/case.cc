@@ -16,7 +16,7 @@ LAB_CASE(
   lab.node(1).sh("flock /mnt/lock true");
   lab.kill(lab.node(4));
   lab.wait_until("a recovery master to wait for node 3", lab.topology().dead_latest() + 60s, [&] {
-    Seen seen{false, ""};
+    PredicateResult seen{false, ""};
     for (Node* node : lab.nodes({1, 2})) {
       const std::string requested = node->run(fmt::format("grep '3 - REQUESTED' {}", state)).out;
       seen.done = seen.done || !requested.empty();

@@ -13,7 +13,7 @@ LAB_CASE(
   // The heartbeat thread of node 1 exits at its next iteration, and node 2 then sees node 1 leave or die.
   lab.wait_until("node 2 to be the only live node", lab.topology().dead_latest() + 10s, [&] {
     const NodeSet live = lab.o2cb().live_nodes(lab.node(2));
-    return Seen{live == NodeSet{2}, fmt::format("{} nodes live", live.size())};
+    return PredicateResult{live == NodeSet{2}, fmt::format("{} nodes live", live.size())};
   });
   lab.node(1).sh("echo 1 > /sys/kernel/config/cluster/" + lab.topology().cluster + "/node/node1/local");
 }

@@ -20,7 +20,7 @@ LAB_CASE(
   wait_replayed(lab, 3, before, recovery_latest(lab));
   for (Node* node : lab.survivors())
     if (const std::string size = node->sh("stat -c %s /mnt/file"); size != "32768\n")
-      lab.fail_by_data(
+      lab.fail_with_data_corruption(
           fmt::format("the size of /mnt/file on {} is {}, not 32768", node->name(), std::stol(size)));
 }
 

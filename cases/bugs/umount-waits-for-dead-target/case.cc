@@ -14,7 +14,7 @@ LAB_CASE(Bug, UmountWaitsForDeadTarget, Nightly(), Nodes(2),
   const auto leaving = lab.node(1).start("umount -i /mnt");
   lab.wait_until("node 1 to migrate a lock resource", 60s, [&] {
     const CommandResult state = lab.node(1).run("grep MIG " + mles);
-    return Seen{state.ok() || !leaving->running(), state.out};
+    return PredicateResult{state.ok() || !leaving->running(), state.out};
   });
   ASSERT_TRUE(leaving->running()) << "too late: the umount has ended";
   lab.kill(lab.node(2));

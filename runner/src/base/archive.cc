@@ -18,7 +18,7 @@ namespace o2lab {
 
 namespace {
 
-constexpr size_t kBlock = 1 << 16;
+constexpr size_t kReadBlockBytes = 1 << 16;
 
 [[noreturn]] void fail_archive(::archive* a, const char* what, const fs::path& file) {
   const int number = a == nullptr ? ENOMEM : archive_errno(a);
@@ -26,25 +26,25 @@ constexpr size_t kBlock = 1 << 16;
        number > 0 ? std::strerror(number) : archive_error_string(a));
 }
 
-class Digester {
+class DigestBuilder {
  public:
   void add(const void* bytes, size_t size) {
     sum_.add(bytes, size);
     size_ += size;
   }
-  Digest end() { return {size_, sum_.end()}; }
+  FileDigest end() { return {size_, sum_.finish_hex()}; }
 
  private:
   Sha256 sum_;
   uint64_t size_ = 0;
 };
 
-struct EntryFree {
+struct ArchiveEntryDeleter {
   void operator()(archive_entry* entry) const { archive_entry_free(entry); }
 };
 
 /// Reads the next block; returns a block of zeros at the end of the file or on a read error.
-size_t read_or_zeros(const UniqueFd& fd, std::vector<char>& block) {
+size_t read_block_or_zeros(const UniqueFd& fd, std::vector<char>& block) {
   ssize_t n = 0;
   do n = ::read(fd.get(), block.data(), block.size());
   while (n < 0 && errno == EINTR);
@@ -71,10 +71,10 @@ UniqueFd open_to_read(const fs::path& file) {
   return fd;
 }
 
-Digest digest_of(const fs::path& file) {
+FileDigest digest_of(const fs::path& file) {
   const UniqueFd fd = open_to_read(file);
-  Digester sum;
-  std::vector<char> block(kBlock);
+  DigestBuilder sum;
+  std::vector<char> block(kReadBlockBytes);
   while (const size_t n = read_block(fd, block, file)) sum.add(block.data(), n);
   return sum.end();
 }
@@ -84,7 +84,7 @@ void TarWriter::Free::operator()(::archive* a) const {
 }
 
 TarWriter::TarWriter(const fs::path& file, std::string top)
-    : file_(file), top_(std::move(top)), archive_(archive_write_new()) {
+    : file_(file), top_directory_(std::move(top)), archive_(archive_write_new()) {
   fd_ = UniqueFd(::open(file.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
   if (!fd_) fail_errno(fmt::format("create {}", file.native()));
   ::archive* a = archive_.get();
@@ -96,9 +96,9 @@ TarWriter::TarWriter(const fs::path& file, std::string top)
 
 TarWriter::~TarWriter() = default;
 
-void TarWriter::header(const std::string& name, uint64_t size, unsigned mode) {
-  const std::unique_ptr<archive_entry, EntryFree> entry(archive_entry_new());
-  archive_entry_set_pathname(entry.get(), (top_ + "/" + name).c_str());
+void TarWriter::write_entry_header(const std::string& name, uint64_t size, unsigned mode) {
+  const std::unique_ptr<archive_entry, ArchiveEntryDeleter> entry(archive_entry_new());
+  archive_entry_set_pathname(entry.get(), (top_directory_ + "/" + name).c_str());
   archive_entry_set_size(entry.get(), static_cast<int64_t>(size));
   archive_entry_set_filetype(entry.get(), AE_IFREG);
   archive_entry_set_perm(entry.get(), static_cast<mode_t>(mode));
@@ -107,33 +107,33 @@ void TarWriter::header(const std::string& name, uint64_t size, unsigned mode) {
     fail_archive(archive_.get(), "write", file_);
 }
 
-void TarWriter::data(const char* bytes, size_t size) {
+void TarWriter::write_entry_data(const char* bytes, size_t size) {
   if (archive_write_data(archive_.get(), bytes, size) != static_cast<la_ssize_t>(size))
     fail_archive(archive_.get(), "write", file_);
 }
 
-Digest TarWriter::add_file(const std::string& name, const fs::path& from, unsigned mode) {
+FileDigest TarWriter::add_file(const std::string& name, const fs::path& from, unsigned mode) {
   const UniqueFd fd = open_to_read(from);
   struct stat info {};
   if (::fstat(fd.get(), &info) != 0 || !S_ISREG(info.st_mode))
     fail(ErrorKind::infra, "read {}: not a regular file", from.native());
   uint64_t remaining = static_cast<uint64_t>(info.st_size);
-  header(name, remaining, mode);
-  Digester sum;
-  std::vector<char> block(kBlock);
+  write_entry_header(name, remaining, mode);
+  DigestBuilder sum;
+  std::vector<char> block(kReadBlockBytes);
   while (remaining > 0) {
-    const size_t n = std::min<uint64_t>(read_or_zeros(fd, block), remaining);
-    data(block.data(), n);
+    const size_t n = std::min<uint64_t>(read_block_or_zeros(fd, block), remaining);
+    write_entry_data(block.data(), n);
     sum.add(block.data(), n);
     remaining -= n;
   }
   return sum.end();
 }
 
-Digest TarWriter::add_text(const std::string& name, std::string_view text, unsigned mode) {
-  header(name, text.size(), mode);
-  data(text.data(), text.size());
-  Digester sum;
+FileDigest TarWriter::add_text(const std::string& name, std::string_view text, unsigned mode) {
+  write_entry_header(name, text.size(), mode);
+  write_entry_data(text.data(), text.size());
+  DigestBuilder sum;
   sum.add(text.data(), text.size());
   return sum.end();
 }

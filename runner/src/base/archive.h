@@ -13,15 +13,15 @@ struct archive;
 
 namespace o2lab {
 
-struct Digest {
+struct FileDigest {
   uint64_t size = 0;   ///< bytes
   std::string sha256;  ///< 64 hex digits, lower case
-  bool operator==(const Digest&) const = default;
+  bool operator==(const FileDigest&) const = default;
 };
 
 /// open_to_read() and digest_of() throw ErrorKind::infra if the file cannot be read.
 UniqueFd open_to_read(const fs::path& file);
-Digest digest_of(const fs::path& file);
+FileDigest digest_of(const fs::path& file);
 
 /// Writes a .tar.zst archive with mode 0600, with all entries below one top directory. The archive is
 /// incomplete until close(). Throws ErrorKind::infra if the archive cannot be written or an input file cannot
@@ -36,27 +36,27 @@ class TarWriter {
   /// Adds `from` as the regular file `name` below the top directory, with permissions `mode`. The size is
   /// taken at the start: if the file shrinks or a read fails, the rest is filled with zeros. Nothing is added
   /// when `from` cannot be opened.
-  Digest add_file(const std::string& name, const fs::path& from, unsigned mode = 0644);
-  Digest add_text(const std::string& name, std::string_view text, unsigned mode = 0644);
+  FileDigest add_file(const std::string& name, const fs::path& from, unsigned mode = 0644);
+  FileDigest add_text(const std::string& name, std::string_view text, unsigned mode = 0644);
   void close();
 
  private:
-  void header(const std::string& name, uint64_t size, unsigned mode);
-  void data(const char* bytes, size_t size);
+  void write_entry_header(const std::string& name, uint64_t size, unsigned mode);
+  void write_entry_data(const char* bytes, size_t size);
 
   struct Free {
     void operator()(::archive* a) const;
   };
   fs::path file_;
-  std::string top_;
+  std::string top_directory_;
   UniqueFd fd_;
   std::unique_ptr<::archive, Free> archive_;
 };
 
 /// Limits for extract_tar().
 struct ExtractLimits {
-  uint64_t bytes = 16ULL << 30;  ///< maximum total size of the extracted files
-  uint64_t entries = 100000;
+  uint64_t max_total_bytes = 16ULL << 30;  ///< maximum total size of the extracted files
+  uint64_t max_entries = 100000;
 };
 
 /// Extracts a tar archive into the directory `into`, and returns the archive's single top directory. Accepts

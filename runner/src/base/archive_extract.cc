@@ -14,14 +14,14 @@ namespace o2lab {
 
 namespace {
 
-struct ReadFree {
+struct ArchiveReaderDeleter {
   void operator()(::archive* a) const { archive_read_free(a); }
 };
-using Reader = std::unique_ptr<::archive, ReadFree>;
+using Reader = std::unique_ptr<::archive, ArchiveReaderDeleter>;
 
-class Extraction {
+class TarExtractor {
  public:
-  Extraction(const fs::path& file, const fs::path& into, const ExtractLimits& limits)
+  TarExtractor(const fs::path& file, const fs::path& into, const ExtractLimits& limits)
       : file_(file), into_(into), limits_(limits), reader_(archive_read_new()) {}
 
   fs::path run() {
@@ -34,7 +34,7 @@ class Extraction {
       const int got = archive_read_next_header(a, &entry);
       if (got == ARCHIVE_EOF) break;
       if (got != ARCHIVE_OK) fail_damaged();
-      if (++entries_ > limits_.entries) refuse("", "more than {} entries", limits_.entries);
+      if (++entries_ > limits_.max_entries) refuse("", "more than {} entries", limits_.max_entries);
       extract_entry(entry);
     }
     if (top_.empty()) fail(ErrorKind::input, "{}: the archive is empty", file_.native());
@@ -102,8 +102,9 @@ class Extraction {
       if (got == ARCHIVE_EOF) break;
       if (got != ARCHIVE_OK) fail_damaged();
       // Holes of sparse files count too: the apparent size of the extracted files is limited as well.
-      if (static_cast<uint64_t>(offset) > limits_.bytes || (bytes_ += size) > limits_.bytes)
-        refuse(name, "more than {} MiB", limits_.bytes >> 20);
+      if (static_cast<uint64_t>(offset) > limits_.max_total_bytes ||
+          (bytes_ += size) > limits_.max_total_bytes)
+        refuse(name, "more than {} MiB", limits_.max_total_bytes >> 20);
       write_at(fd, to, static_cast<const char*>(block), size, offset);
     }
   }
@@ -131,7 +132,7 @@ class Extraction {
 }  // namespace
 
 fs::path extract_tar(const fs::path& file, const fs::path& into, const ExtractLimits& limits) {
-  return Extraction(file, into, limits).run();
+  return TarExtractor(file, into, limits).run();
 }
 
 }  // namespace o2lab

@@ -56,8 +56,8 @@ class Archive : public testing::Test {
 
 TEST_F(Archive, RoundTripKeepsContentModeAndChecksum) {
   write_file(file("a"), std::string(200000, 'x') + "end");
-  Digest of_a;
-  Digest of_b;
+  FileDigest of_a;
+  FileDigest of_b;
   {
     TarWriter tar(file("out.tar.zst"), "top");
     of_a = tar.add_file("bin/a", file("a"), 0755);

@@ -39,7 +39,7 @@ Duration Deadline::left() const {
 }
 
 int Deadline::poll_ms(int cap) const {
-  const auto ms = std::chrono::ceil<std::chrono::milliseconds>(host_nap(left())).count();
+  const auto ms = std::chrono::ceil<std::chrono::milliseconds>(host_sleep_time(left())).count();
   return static_cast<int>(std::min<int64_t>(ms, cap));
 }
 

@@ -53,8 +53,10 @@ std::string human(Duration d);
 /// Returns how long to sleep, in host time, while waiting for `left` of lab time to pass. The result never
 /// exceeds `left` converted at the clock's current speed. It is shorter if the clock may speed up during the
 /// sleep.
-Duration host_nap(Duration left);
-// ALIAS inline Duration host_nap(Duration d) { return host_sleep_time(d); }  ///< name in earlier releases
+Duration host_sleep_time(Duration left);
+inline Duration host_nap(Duration d) {
+  return host_sleep_time(d);
+}  ///< name in earlier releases
 
 /// The lab time at which a wait times out.
 class Deadline {
@@ -63,10 +65,10 @@ class Deadline {
   static Deadline at(TimePoint t) { return Deadline(t); }
   /// Returns a deadline that allows at least `d` of host time, however fast the lab clock runs. Use it for
   /// work that the host does.
-  static Deadline of_host(Duration d);
-  // ALIAS static Deadline of_host(Duration d) { return in_host_time(d); }  ///< earlier name
-  bool is_of_host() const { return of_host_; }
-  // ALIAS bool is_of_host() const { return is_in_host_time(); }  ///< earlier name
+  static Deadline in_host_time(Duration d);
+  static Deadline of_host(Duration d) { return in_host_time(d); }  ///< earlier name
+  bool is_in_host_time() const { return in_host_time_; }
+  bool is_of_host() const { return is_in_host_time(); }  ///< earlier name
   TimePoint when() const { return when_; }
   bool passed() const { return Clock::now() >= when_; }
   /// Time left, never negative.
@@ -77,7 +79,7 @@ class Deadline {
  private:
   explicit Deadline(TimePoint t) : when_(t) {}
   TimePoint when_;
-  bool of_host_ = false;
+  bool in_host_time_ = false;
 };
 
 }  // namespace o2lab

@@ -13,7 +13,7 @@ std::optional<Duration> cpu_time_of(pid_t pid) {
   return std::chrono::seconds(used.tv_sec) + std::chrono::nanoseconds(used.tv_nsec);
 }
 
-Duration own_cpu() {
+Duration own_cpu_time() {
   return cpu_time_of(::getpid()).value_or(Duration::zero());
 }
 

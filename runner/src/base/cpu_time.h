@@ -13,6 +13,6 @@ namespace o2lab {
 /// CPU time used so far by all threads of `pid`; empty when there is no such process.
 std::optional<Duration> cpu_time_of(pid_t pid);
 /// CPU time used so far by this process.
-Duration own_cpu();
+Duration own_cpu_time();
 
 }  // namespace o2lab

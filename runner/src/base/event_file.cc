@@ -54,14 +54,14 @@ std::string format_event(const Event& event, int64_t wall_offset) {
   return json_text(line) + "\n";
 }
 
-std::optional<EventHead> scan_event(std::string_view line) {
+std::optional<RawEventLine> split_event_line(std::string_view line) {
   if (line.ends_with('\n')) line.remove_suffix(1);
   LineCursor in{line};
-  EventHead head;
+  RawEventLine head;
   in.number(R"({"ns":)", head.ns);
   in.text(R"(,"wall":")", head.wall);
   if (in.rest.starts_with(R"(,"lab":)")) in.number(R"(,"lab":)", head.lab);
-  head.tail = in.rest;
+  head.text_from_node_key = in.rest;
   in.number(R"(,"node":)", head.node);
   in.text(R"(,"source":")", head.source);
   in.text(R"(,"kind":")", head.kind);
@@ -71,7 +71,7 @@ std::optional<EventHead> scan_event(std::string_view line) {
 }
 
 std::optional<Event> parse_event(std::string_view line) {
-  if (const std::optional<EventHead> head = scan_event(line))
+  if (const std::optional<RawEventLine> head = split_event_line(line))
     if (nlohmann::json fields = try_parse_json(head->fields); !fields.is_discarded())
       return Event{from_ns(head->ns),       head->node,        std::string(head->source),
                    std::string(head->kind), std::move(fields), head->lab};
@@ -84,10 +84,10 @@ std::optional<Event> parse_event(std::string_view line) {
   return event;
 }
 
-void append_moved_event(std::string& out, const EventHead& head, int64_t ns, int lab) {
+void append_retimed_event(std::string& out, const RawEventLine& head, int64_t ns, int lab) {
   out.append(R"({"ns":)").append(std::to_string(ns)).append(R"(,"wall":")").append(head.wall).append("\"");
   if (lab != 0) out.append(R"(,"lab":)").append(std::to_string(lab));
-  out.append(head.tail).append("\n");
+  out.append(head.text_from_node_key).append("\n");
 }
 
 }  // namespace o2lab

@@ -52,41 +52,41 @@ inline constexpr EventType kNoCheckpoint{event_source::kLab, "no_checkpoint"};
 /// Records the UUID of a volume, which names its heartbeat region.
 inline constexpr EventType kVolumeUuid{event_source::kLab, "volume"};
 /// The UUIDs of the volumes could not be read.
-inline constexpr EventType kVolumesUnknown{event_source::kLab, "volumes_unknown"};
+inline constexpr EventType kVolumeUuidsUnreadable{event_source::kLab, "volumes_unknown"};
 /// The node has replaced its modules with those of another build.
 inline constexpr EventType kModuleSwap{event_source::kLab, "module_swap"};
 /// The running nodes are reused for the next trial.
-inline constexpr EventType kNodesKept{event_source::kLab, "nodes_kept"};
+inline constexpr EventType kNodesReused{event_source::kLab, "nodes_kept"};
 /// The nodes are shut down instead of being reused.
-inline constexpr EventType kNodesEnded{event_source::kLab, "nodes_ended"};
+inline constexpr EventType kNodesShutDown{event_source::kLab, "nodes_ended"};
 /// The nodes cannot be reused, because their cluster could not be taken down.
-inline constexpr EventType kNodesNotEmpty{event_source::kLab, "nodes_not_empty"};
+inline constexpr EventType kClusterTeardownFailed{event_source::kLab, "nodes_not_empty"};
 /// The memory of a node has been saved for a bundle.
 inline constexpr EventType kMemoryDumped{event_source::kLab, "memory_dumped"};
 /// The servers that a case had started on the nodes could not be shut down.
-inline constexpr EventType kServersLeft{event_source::kLab, "servers_left"};
+inline constexpr EventType kServerShutdownFailed{event_source::kLab, "servers_left"};
 
 // The progress of a case.
 /// An attempt at a case has started.
 inline constexpr EventType kCaseStarted{event_source::kCase, "started"};
 /// The cluster is ready, and the body of the case begins.
-inline constexpr EventType kCaseBody{event_source::kCase, "body"};
+inline constexpr EventType kCaseBodyStarted{event_source::kCase, "body"};
 /// The case has called step().
 inline constexpr EventType kCaseStep{event_source::kCase, "step"};
 /// The case has measured the time between two events and compared it with the allowed minimum and maximum.
-inline constexpr EventType kCaseInterval{event_source::kCase, "interval"};
+inline constexpr EventType kIntervalMeasured{event_source::kCase, "interval"};
 /// The operation log of a workload has been checked.
-inline constexpr EventType kCaseHistory{event_source::kCase, "history"};
+inline constexpr EventType kOperationLogChecked{event_source::kCase, "history"};
 /// Records the fault schedule of the case.
 inline constexpr EventType kCaseSchedule{event_source::kCase, "schedule"};
 /// A shorter fault schedule has reproduced the failure.
-inline constexpr EventType kSmallerSchedule{event_source::kCase, "smaller_schedule"};
+inline constexpr EventType kShorterScheduleReproduced{event_source::kCase, "smaller_schedule"};
 /// A fault could not be removed at the end of the case.
-inline constexpr EventType kUndoFailed{event_source::kCase, "undo_failed"};
+inline constexpr EventType kFaultRemovalFailed{event_source::kCase, "undo_failed"};
 /// The state of the nodes has been saved after a failure.
-inline constexpr EventType kStateKept{event_source::kCase, "state_kept"};
+inline constexpr EventType kNodeStateSaved{event_source::kCase, "state_kept"};
 /// The state of the nodes could not be saved.
-inline constexpr EventType kStateLost{event_source::kCase, "state_lost"};
+inline constexpr EventType kNodeStateSaveFailed{event_source::kCase, "state_lost"};
 /// A bundle of the failed case has been written.
 inline constexpr EventType kBundleWritten{event_source::kCase, "bundle"};
 /// An attempt at a case has ended and received its verdict.
@@ -96,11 +96,11 @@ inline constexpr EventType kCaseEnded{event_source::kCase, "ended"};
 /// The case has announced that the node will die.
 inline constexpr EventType kExpectedDeath{event_source::kJudge, "expected_death"};
 /// The node has died; the event gives the cause.
-inline constexpr EventType kDeath{event_source::kJudge, "death"};
+inline constexpr EventType kNodeDied{event_source::kJudge, "death"};
 /// An audit has run; the event gives its findings.
 inline constexpr EventType kAudit{event_source::kJudge, "audit"};
 /// The log of requests to the shared disk could not be read.
-inline constexpr EventType kRecordUnreadable{event_source::kJudge, "record_unreadable"};
+inline constexpr EventType kDiskLogUnreadable{event_source::kJudge, "record_unreadable"};
 
 // Faults that the host injects into nodes and the network.
 /// The CPUs of the node are stopped.
@@ -112,7 +112,7 @@ inline constexpr EventType kNmi{event_source::kFault, "nmi"};
 /// The node is crashed with SysRq.
 inline constexpr EventType kSysrqCrash{event_source::kFault, "sysrq_crash"};
 /// The node is shut down in an orderly way.
-inline constexpr EventType kPowerDown{event_source::kFault, "power_down"};
+inline constexpr EventType kOrderlyShutdown{event_source::kFault, "power_down"};
 /// The node is told to reboot.
 inline constexpr EventType kReboot{event_source::kFault, "reboot"};
 /// The node loses power.
@@ -120,9 +120,9 @@ inline constexpr EventType kPowerCut{event_source::kFault, "power_cut"};
 /// The shared disk loses power, and with it writes that were not flushed.
 inline constexpr EventType kDiskPowerCut{event_source::kFault, "disk_power_cut"};
 /// A fault allocates most of the node's free memory, to cause memory pressure.
-inline constexpr EventType kMemoryTaken{event_source::kFault, "memory_taken"};
+inline constexpr EventType kMemoryPressureOn{event_source::kFault, "memory_taken"};
 /// The memory that was allocated to cause memory pressure is freed again.
-inline constexpr EventType kMemoryReturned{event_source::kFault, "memory_given"};
+inline constexpr EventType kMemoryPressureOff{event_source::kFault, "memory_given"};
 /// A program on the node receives a signal.
 inline constexpr EventType kProgramSignalled{event_source::kFault, "program_signalled"};
 /// The time of day on the node jumps.
@@ -158,7 +158,7 @@ inline constexpr EventType kFailWritesOn{event_source::kDisk, "fail_writes_on"};
 /// Writes succeed again. Only runs of earlier releases have this event.
 inline constexpr EventType kFailWritesOff{event_source::kDisk, "fail_writes_off"};
 /// Blocked disk requests fill QEMU's request queue, so that requests outside the fault's range wait too.
-inline constexpr EventType kDiskPathFull{event_source::kDisk, "disk_path_full"};
+inline constexpr EventType kDiskRequestQueueFull{event_source::kDisk, "disk_path_full"};
 /// The nbdkit process that serves the shared disk to the node has exited unexpectedly.
 inline constexpr EventType kDiskPathDied{event_source::kDisk, "disk_path_died"};
 
@@ -176,9 +176,9 @@ inline constexpr EventType kCaptureFailed{event_source::kSwitch, "capture_failed
 /// A node has requested a power action for this node.
 inline constexpr EventType kPowerRequested{event_source::kPower, "asked"};
 /// The simulated power switch has replied to a fence agent's request.
-inline constexpr EventType kPowerDone{event_source::kPower, "done"};
+inline constexpr EventType kPowerRequestCompleted{event_source::kPower, "done"};
 /// The simulated power switch starts or stops serving the requests of fence agents.
-inline constexpr EventType kPowerSupply{event_source::kPower, "supply"};
+inline constexpr EventType kPowerSwitchAvailability{event_source::kPower, "supply"};
 
 // Messages on the SBD device, derived from the disk log.
 /// A message for this node has been written to its slot on the SBD device.
@@ -214,7 +214,7 @@ inline constexpr EventType kMembershipChange{event_source::kTrace, "o2hb_node_ev
 /// The node negotiates a longer heartbeat write timeout.
 inline constexpr EventType kHeartbeatNegotiation{event_source::kTrace, "o2hb_negotiate"};
 /// An o2net connection has changed its state.
-inline constexpr EventType kConnection{event_source::kTrace, "o2net_connection"};
+inline constexpr EventType kO2netConnectionChanged{event_source::kTrace, "o2net_connection"};
 /// The node has refused a peer whose settings differ.
 inline constexpr EventType kHandshakeRefused{event_source::kTrace, "o2net_handshake_refused"};
 /// The node has decided whether it has quorum.

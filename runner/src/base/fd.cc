@@ -49,7 +49,7 @@ bool StopFd::raised() const {
 
 namespace {
 
-sockaddr_un address_of(const fs::path& path) {
+sockaddr_un unix_socket_address(const fs::path& path) {
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
   const std::string& text = path.native();
@@ -70,7 +70,7 @@ UniqueFd unix_socket(int extra) {
 }  // namespace
 
 UniqueFd listen_unix(const fs::path& path, int backlog) {
-  const sockaddr_un address = address_of(path);
+  const sockaddr_un address = unix_socket_address(path);
   UniqueFd fd = unix_socket(SOCK_NONBLOCK);
   ::unlink(path.c_str());
   if (::bind(fd.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0)
@@ -80,7 +80,7 @@ UniqueFd listen_unix(const fs::path& path, int backlog) {
 }
 
 UniqueFd connect_unix(const fs::path& path) {
-  const sockaddr_un address = address_of(path);
+  const sockaddr_un address = unix_socket_address(path);
   UniqueFd fd = unix_socket(0);
   if (::connect(fd.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0)
     fail_errno(fmt::format("connect {}", path.native()));
@@ -107,7 +107,7 @@ bool read_all(const fs::path& path, std::string& out) {
 
 }  // namespace
 
-UniqueFd open_own(const fs::path& path) {
+UniqueFd open_if_owned(const fs::path& path) {
   UniqueFd fd(::open(path.c_str(), O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
   struct stat info {};
   if (!fd || ::fstat(fd.get(), &info) != 0 || info.st_uid != ::geteuid()) fd.reset();
@@ -140,31 +140,31 @@ static void write_all(const UniqueFd& fd, std::string_view text, const fs::path&
   }
 }
 
-FileWriter::FileWriter(fs::path path, unsigned mode)
+AtomicFileWriter::AtomicFileWriter(fs::path path, unsigned mode)
     : path_(std::move(path)),
-      temporary_(path_.parent_path() / fmt::format(".o2lab-{:08x}.new", std::random_device()())),
-      fd_(::open(temporary_.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode)) {
+      temporary_path_(path_.parent_path() / fmt::format(".o2lab-{:08x}.new", std::random_device()())),
+      fd_(::open(temporary_path_.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode)) {
   if (!fd_) fail_errno(fmt::format("create {}", path_.native()));
 }
 
-FileWriter::~FileWriter() {
-  if (!temporary_.empty()) ::unlink(temporary_.c_str());
+AtomicFileWriter::~AtomicFileWriter() {
+  if (!temporary_path_.empty()) ::unlink(temporary_path_.c_str());
 }
 
-void FileWriter::write(std::string_view text) {
+void AtomicFileWriter::write(std::string_view text) {
   write_all(fd_, text, path_);
 }
 
-void FileWriter::commit() {
+void AtomicFileWriter::commit() {
   // NFS may not report a full disk until close().
   if (::close(fd_.release()) != 0) fail_errno(fmt::format("write {}", path_.native()));
-  if (::rename(temporary_.c_str(), path_.c_str()) != 0)
+  if (::rename(temporary_path_.c_str(), path_.c_str()) != 0)
     fail_errno(fmt::format("rename to {}", path_.native()));
-  temporary_.clear();
+  temporary_path_.clear();
 }
 
 void write_file(const fs::path& path, std::string_view text, unsigned mode) {
-  FileWriter writer(path, mode);
+  AtomicFileWriter writer(path, mode);
   writer.write(text);
   writer.commit();
 }

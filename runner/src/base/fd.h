@@ -51,8 +51,10 @@ UniqueFd connect_unix(const fs::path& path);
 
 /// Opens a file for reading and writing. Returns an invalid descriptor for a symbolic link or for a file of
 /// another user.
-UniqueFd open_own(const fs::path& path);
-// ALIAS inline UniqueFd open_own(const fs::path& p) { return open_if_owned(p); }  ///< earlier name
+UniqueFd open_if_owned(const fs::path& path);
+inline UniqueFd open_own(const fs::path& p) {
+  return open_if_owned(p);
+}  ///< earlier name
 /// Reads from the current position to the end of the file or to the first read error.
 std::string read_rest(const UniqueFd& fd);
 /// Returns the content of a file. Throws ErrorKind::infra if the file cannot be read.

@@ -59,7 +59,7 @@ TEST_F(Output, TouchesNoOtherFile) {
   write_output(file_, "text");
   EXPECT_EQ(read_file(other_), "mine");
   write_file(dir_.path() / "latest", "mine");
-  link_latest(dir_.path(), "run");
+  update_latest_run_link(dir_.path(), "run");
   EXPECT_EQ(read_file(dir_.path() / "latest"), "mine");
 }
 

@@ -10,12 +10,12 @@ namespace o2lab {
 
 /// Replaces a file atomically with text that is too large to hold in memory. Without commit(), the file stays
 /// as it was. Throws ErrorKind::infra if writing fails.
-class FileWriter {
+class AtomicFileWriter {
  public:
-  explicit FileWriter(fs::path path, unsigned mode = 0644);
-  ~FileWriter();
-  FileWriter(const FileWriter&) = delete;
-  FileWriter& operator=(const FileWriter&) = delete;
+  explicit AtomicFileWriter(fs::path path, unsigned mode = 0644);
+  ~AtomicFileWriter();
+  AtomicFileWriter(const AtomicFileWriter&) = delete;
+  AtomicFileWriter& operator=(const AtomicFileWriter&) = delete;
 
   /// Appends `text` to the temporary file, without buffering.
   void write(std::string_view text);
@@ -23,7 +23,7 @@ class FileWriter {
 
  private:
   const fs::path path_;
-  fs::path temporary_;
+  fs::path temporary_path_;
   UniqueFd fd_;
 };
 

@@ -15,7 +15,7 @@ namespace o2lab {
 namespace {
 
 /// Returns the data directory PREFIX/share/o2lab, or an empty path if this program is not an installed one.
-fs::path installed_files() {
+fs::path installed_data_dir() {
   std::error_code error;
   const fs::path folder = fs::read_symlink("/proc/self/exe", error).parent_path();
   if (error || folder.filename() != "o2lab" || folder.parent_path().filename() != "lib") return {};
@@ -35,11 +35,11 @@ void ensure_link(const fs::path& link, const fs::path& target) {
          link.native(), error.message());
 }
 
-fs::path make_root() {
+fs::path create_installed_root() {
   fs::path root = cache_dir() / "installed";
   std::error_code error;
   fs::create_directories(root, error);
-  for (const fs::directory_entry& entry : fs::directory_iterator(installed_files()))
+  for (const fs::directory_entry& entry : fs::directory_iterator(installed_data_dir()))
     ensure_link(root / entry.path().filename(), entry.path());
   return root;
 }
@@ -51,17 +51,17 @@ fs::path path_in_program_dir(const char* name) {
 }
 
 bool is_installed() {
-  static const bool installed = !installed_files().empty();
+  static const bool installed = !installed_data_dir().empty();
   const char* other = std::getenv("O2LAB_ROOT");
   return installed && (other == nullptr || other[0] == '\0');
 }
 
 fs::path installed_root() {
-  static const fs::path root = make_root();
+  static const fs::path root = create_installed_root();
   return root;
 }
 
-fs::path own_cases() {
+fs::path user_cases_dir() {
   std::error_code error;
   // In a source checkout (recognised by kernel-config/), cases/ holds the built-in cases, not cases of the
   // user.
@@ -71,7 +71,7 @@ fs::path own_cases() {
 
 std::vector<fs::path> case_folders(const fs::path& repository) {
   std::vector<fs::path> out{repository / "cases"};
-  if (const fs::path own = own_cases(); !own.empty()) out.push_back(own);
+  if (const fs::path own = user_cases_dir(); !own.empty()) out.push_back(own);
   return out;
 }
 
@@ -79,23 +79,23 @@ fs::path folder_for_new_cases(const fs::path& repository) {
   return is_installed() ? fs::absolute("cases") : repository / "cases";
 }
 
-std::string typed_program() {
-  const char* called_as = std::getenv(kCalledAs);
+std::string invoked_program_name() {
+  const char* called_as = std::getenv(kInvokedNameEnvVar);
   return shell_line({called_as != nullptr && called_as[0] != '\0' ? called_as : program_invocation_name});
 }
 
-std::string command_for_kernel(const std::string& kernel) {
-  return (is_installed() ? typed_program() + " build " : "make kernel KERNEL=") + kernel;
+std::string kernel_build_command(const std::string& kernel) {
+  return (is_installed() ? invoked_program_name() + " build " : "make kernel KERNEL=") + kernel;
 }
 
-std::string command_for_image(const std::string& image) {
-  return (is_installed() ? typed_program() + " build " : "make image IMAGE=") + image;
+std::string image_build_command(const std::string& image) {
+  return (is_installed() ? invoked_program_name() + " build " : "make image IMAGE=") + image;
 }
 
-fs::path default_results(const fs::path& repository) {
+fs::path default_results_dir(const fs::path& repository) {
   if (!is_installed()) return repository / "results";
   std::error_code error;
-  const bool here = !own_cases().empty() || fs::is_directory("results", error);
+  const bool here = !user_cases_dir().empty() || fs::is_directory("results", error);
   return here ? fs::absolute("results") : state_dir() / "results";
 }
 

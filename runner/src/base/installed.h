@@ -22,23 +22,23 @@ fs::path path_in_program_dir(const char* name);
 fs::path installed_root();
 /// Returns cases/ in the working directory if the program is installed and that directory exists; otherwise
 /// an empty path.
-fs::path own_cases();
+fs::path user_cases_dir();
 /// Returns the directories with cases and bugs: cases/ in the repository, then user_cases_dir().
 std::vector<fs::path> case_folders(const fs::path& repository);
 /// Returns the directory for new cases: cases/ in the checkout or, if installed, in the working directory.
 fs::path folder_for_new_cases(const fs::path& repository);
 /// Returns the name by which the user invoked this program, quoted for a shell. Commands that messages
 /// suggest begin with this name.
-std::string typed_program();
+std::string invoked_program_name();
 /// When o2lab starts another copy of itself, this environment variable passes on the name that the user
 /// typed.
-inline constexpr const char* kCalledAs = "O2LAB_CALLED_AS";
+inline constexpr const char* kInvokedNameEnvVar = "O2LAB_CALLED_AS";
 /// kernel_build_command() and image_build_command() return the command that a user types to build a kernel or
 /// a node image.
-std::string command_for_kernel(const std::string& kernel);
-std::string command_for_image(const std::string& image);
+std::string kernel_build_command(const std::string& kernel);
+std::string image_build_command(const std::string& image);
 /// Returns the default parent of run directories. An installed program uses results/ in the working directory
 /// if that or user_cases_dir() exists, and otherwise results/ in state_dir().
-fs::path default_results(const fs::path& repository);
+fs::path default_results_dir(const fs::path& repository);
 
 }  // namespace o2lab

@@ -14,25 +14,26 @@ struct o2lab_clock;
 namespace o2lab {
 
 /// The speeds of the lab clock, as multiples of the host clock's speed.
-struct Pace {
-  int busy = 1;  ///< multiple of the host clock's speed while a node or the runner is busy, 1 to kMaxSpeed
+struct ClockSpeed {
+  int busy_factor =
+      1;  ///< multiple of the host clock's speed while a node or the runner is busy, 1 to kMaxSpeed
   /// multiple of the host clock's speed while all nodes and the runner are idle, busy_factor to kMaxSpeed
-  int idle = 1;
+  int idle_factor = 1;
 
   static constexpr int kMaxSpeed = 64;
-  bool real() const { return idle == 1; }
-  bool steady() const { return busy == idle; }
-  bool operator==(const Pace&) const = default;
+  bool is_real_time() const { return idle_factor == 1; }
+  bool is_constant() const { return busy_factor == idle_factor; }
+  bool operator==(const ClockSpeed&) const = default;
 };
 
 /// Parses "real", "auto" (idle time is fast-forwarded) or a constant speed from 1 to ClockSpeed::kMaxSpeed.
 /// Throws ErrorKind::input for any other text.
-Pace pace_from(const std::string& text);
+ClockSpeed parse_clock_speed(const std::string& text);
 /// Formats a clock speed as "real", "auto" or a number, which parse_clock_speed() accepts.
-std::string text_of(const Pace& pace);
+std::string text_of(const ClockSpeed& pace);
 /// Returns a slower speed, for retrying work that may have failed because the clock was too fast. Repeated
 /// calls end at real time.
-Pace slower(const Pace& pace);
+ClockSpeed slower_speed(const ClockSpeed& pace);
 
 /// Makes Clock run at a different speed than the host's clock, in this process and in every process that maps
 /// the file. At most one LabClock may exist at a time. A new one continues from the current value of Clock.
@@ -40,39 +41,39 @@ Pace slower(const Pace& pace);
 class LabClock {
  public:
   /// Creates `file`. `tsc_khz` is the frequency of the guests' TSC, or 0 if the guests read the host's TSC.
-  LabClock(const fs::path& file, Pace pace, unsigned tsc_khz);
+  LabClock(const fs::path& file, ClockSpeed pace, unsigned tsc_khz);
   ~LabClock();
   LabClock(const LabClock&) = delete;
   LabClock& operator=(const LabClock&) = delete;
 
   const fs::path& file() const { return file_; }
-  Pace pace() const { return pace_; }
+  ClockSpeed clock_speed() const { return clock_speed_; }
   /// Total delay of node timers so far because the clock ran faster than the nodes could follow. If it is
   /// large, nodes may miss deadlines that they meet in real time.
-  Duration behind() const;
+  Duration total_lag() const;
 
  private:
   fs::path file_;
-  Pace pace_;
-  o2lab_clock* page_;
+  ClockSpeed clock_speed_;
+  o2lab_clock* shared_page_;
 };
 
 /// Makes Clock in this process follow the LabClock that another process has created in `file`. Throws
 /// ErrorKind::infra if the file cannot be mapped.
-void follow_clock(const fs::path& file);
+void attach_to_lab_clock(const fs::path& file);
 
 /// Marks a node as idle and removes its deadline. Call it after the node's QEMU has exited or was stopped,
 /// because such a QEMU cannot do that itself.
-void rests_for_good(int node);
+void mark_node_stopped(int node);
 
 /// Marks this thread as busy while the object exists, except inside an IdleScope. An "auto" clock does not
 /// fast-forward meanwhile. Threads without a BusyScope do only short work and are not counted.
-class AtWork {
+class BusyScope {
  public:
-  AtWork();
-  ~AtWork();
-  AtWork(const AtWork&) = delete;
-  AtWork& operator=(const AtWork&) = delete;
+  BusyScope();
+  ~BusyScope();
+  BusyScope(const BusyScope&) = delete;
+  BusyScope& operator=(const BusyScope&) = delete;
 
  private:
   bool was_busy_;

@@ -197,7 +197,7 @@ TEST_F(RunningClock, HostDeadlinesAreScaledByTheIdleSpeed) {
   with_own_clock([&] {
     const LabClock clock(dir_.path() / "clock", {1, 50}, 1000);
     const Deadline of_lab = Deadline::in(10s);
-    const Deadline of_host = Deadline::of_host(10s);
+    const Deadline of_host = Deadline::in_host_time(10s);
     EXPECT_GT(of_host.when() - of_lab.when(), 400s);
   });
 }
@@ -237,7 +237,7 @@ TEST_F(RunningClock, WakesTheNodeWhoseDeadlineEndsTheFastForward) {
     clock.file().native().copy(pipes.clock_file, sizeof pipes.clock_file - 1);
     pollfd wakeup{o2lab_clock_open_pipe(&pipes, 5, 1), POLLIN, 0};
     {
-      const AtWork busy;
+      const BusyScope busy;
       const int64_t until = to_ns(Clock::now() + 60s) - page->origin;
       o2lab_clock_set(&page->deadline[5], until);
       o2lab_clock_set(&page->wake_time[5], until);
@@ -250,7 +250,7 @@ TEST_F(RunningClock, WakesTheNodeWhoseDeadlineEndsTheFastForward) {
 TEST_F(RunningClock, DoesNotFastForwardWhileTheRunnerIsBusy) {
   with_own_clock([&] {
     const LabClock clock(dir_.path() / "clock", {1, 60}, 1000);
-    const AtWork busy;
+    const BusyScope busy;
     const TimePoint begun = Clock::now();
     const auto host_begun = HostClock::now();
     while (HostClock::now() - host_begun < 20ms) {
@@ -260,13 +260,13 @@ TEST_F(RunningClock, DoesNotFastForwardWhileTheRunnerIsBusy) {
 }
 
 TEST(ClockSpeed, ParsesAndFormats) {
-  EXPECT_EQ(pace_from("real"), (Pace{1, 1}));
-  EXPECT_EQ(pace_from("8"), (Pace{8, 8}));
-  EXPECT_EQ(slower({16, 16}), (Pace{4, 4}));
-  for (const char* text : {"2", "auto"}) EXPECT_TRUE(slower(pace_from(text)).real());
-  for (const char* text : {"real", "auto", "8"}) EXPECT_EQ(text_of(pace_from(text)), text);
+  EXPECT_EQ(parse_clock_speed("real"), (ClockSpeed{1, 1}));
+  EXPECT_EQ(parse_clock_speed("8"), (ClockSpeed{8, 8}));
+  EXPECT_EQ(slower_speed({16, 16}), (ClockSpeed{4, 4}));
+  for (const char* text : {"2", "auto"}) EXPECT_TRUE(slower_speed(parse_clock_speed(text)).is_real_time());
+  for (const char* text : {"real", "auto", "8"}) EXPECT_EQ(text_of(parse_clock_speed(text)), text);
   for (const char* text : {"", "0", "-1", "65", "4x", "fast", "2.5"})
-    EXPECT_THROW(pace_from(text), Error) << text;
+    EXPECT_THROW(parse_clock_speed(text), Error) << text;
 }
 
 }  // namespace lab_clock_test

@@ -67,8 +67,8 @@ TEST_F(Leftovers, RecordOfAnotherUserIsIgnored) {
 TEST_F(Leftovers, KillsTheProcessesOfAKilledRun) {
   Process left = sleeper();
   const fs::path dir = make_runtime_dir();
-  fs::create_directories(published_lab_file("r1").parent_path());
-  write_file(published_lab_file("r1"), "{}");
+  fs::create_directories(lab_discovery_file("r1").parent_path());
+  write_file(lab_discovery_file("r1"), "{}");
   write_file(dir / "socket", "x");
   dead_run("r1", dir, {left.pid()});
   EXPECT_THAT(sweep_leftovers(),
@@ -76,7 +76,7 @@ TEST_F(Leftovers, KillsTheProcessesOfAKilledRun) {
   EXPECT_FALSE(alive(left));
   EXPECT_FALSE(fs::exists(dir));
   EXPECT_FALSE(fs::exists(file_of("r1")));
-  EXPECT_FALSE(fs::exists(published_lab_file("r1")));
+  EXPECT_FALSE(fs::exists(lab_discovery_file("r1")));
   EXPECT_THAT(sweep_leftovers(), IsEmpty());
 }
 
@@ -99,8 +99,8 @@ TEST_F(Leftovers, ProcessWithAReusedPidIsNotKilled) {
   Process stranger = sleeper();
   dead_run("r1", "/nonexistent", {});
   std::string record = read_file(file_of("r1"));
-  record +=
-      fmt::format("{{\"pid\":{},\"start_time\":{}}}\n", stranger.pid(), start_time_of(stranger.pid()) - 1);
+  record += fmt::format("{{\"pid\":{},\"start_time\":{}}}\n", stranger.pid(),
+                        process_start_ticks(stranger.pid()) - 1);
   write_file(file_of("r1"), record);
   EXPECT_THAT(sweep_leftovers(), IsEmpty());
   EXPECT_TRUE(alive(stranger));
@@ -156,7 +156,7 @@ TEST_F(Leftovers, SkipsARunWhoseSupervisorIsStillAlive) {
   dead_run("r1", "/nonexistent", {});
   const std::string head =
       fmt::format("{{\"id\":\"r1\",\"runtime_dir\":\"\",\"supervisor\":{{\"pid\":{},\"start_time\":{}}}}}\n",
-                  supervisor.pid(), start_time_of(supervisor.pid()));
+                  supervisor.pid(), process_start_ticks(supervisor.pid()));
   write_file(file_of("r1"), head);
   EXPECT_THAT(sweep_leftovers(), IsEmpty());
   EXPECT_TRUE(fs::exists(file_of("r1")));

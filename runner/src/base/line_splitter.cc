@@ -12,32 +12,32 @@ void LineSplitter::feed(std::string_view bytes, TimePoint at) {
     append(bytes.substr(0, end), at);
     if (end == std::string_view::npos) return;
     bytes.remove_prefix(end + 1);
-    deliver(false);
+    emit_line(false);
   }
 }
 
 void LineSplitter::finish() {
-  if (open_) deliver(true);
+  if (line_in_progress_) emit_line(true);
 }
 
 void LineSplitter::append(std::string_view part, TimePoint at) {
-  if (!open_) {
+  if (!line_in_progress_) {
     line_ = StampedLine{};
     line_.at = at;
-    open_ = true;
+    line_in_progress_ = true;
   }
   // Allow two bytes more than the limit. Trailing carriage returns are stripped later, and must not make a
   // line of exactly the maximum length count as truncated.
-  const size_t room = limit_ + 2 - std::min(line_.text.size(), limit_ + 2);
+  const size_t room = max_line_bytes_ + 2 - std::min(line_.text.size(), max_line_bytes_ + 2);
   if (part.size() > room) line_.cut = true;
   line_.text.append(part.substr(0, room));
 }
 
-void LineSplitter::deliver(bool partial) {
-  open_ = false;
+void LineSplitter::emit_line(bool partial) {
+  line_in_progress_ = false;
   while (!line_.text.empty() && line_.text.back() == '\r') line_.text.pop_back();
-  if (line_.text.size() > limit_) {
-    line_.text.resize(limit_);
+  if (line_.text.size() > max_line_bytes_) {
+    line_.text.resize(max_line_bytes_);
     line_.cut = true;
   }
   line_.partial = partial;

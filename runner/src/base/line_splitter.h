@@ -25,7 +25,7 @@ class LineSplitter {
 
   /// A line keeps at most `limit` bytes, so that a stream with no line ends cannot fill the memory.
   explicit LineSplitter(Callback on_line, size_t limit = 4096)
-      : on_line_(std::move(on_line)), limit_(limit) {}
+      : on_line_(std::move(on_line)), max_line_bytes_(limit) {}
 
   /// Adds bytes that arrived at `at`; calls back for every line that they complete.
   void feed(std::string_view bytes, TimePoint at);
@@ -34,11 +34,11 @@ class LineSplitter {
 
  private:
   void append(std::string_view part, TimePoint at);
-  void deliver(bool partial);
+  void emit_line(bool partial);
 
   Callback on_line_;
-  size_t limit_;
-  bool open_ = false;
+  size_t max_line_bytes_;
+  bool line_in_progress_ = false;
   StampedLine line_;
 };
 

@@ -24,11 +24,11 @@ class OnceCache {
     values_.clear();
   }
   /// All values computed so far.
-  std::map<Key, Value> known() const {
+  std::map<Key, Value> computed_values() const {
     const std::lock_guard lock(mutex_);
     return values_;
   }
-  // ALIAS std::map<Key, Value> known() const { return computed_values(); }  ///< earlier name
+  std::map<Key, Value> known() const { return computed_values(); }  ///< earlier name
 
  private:
   mutable std::mutex mutex_;

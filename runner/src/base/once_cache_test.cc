@@ -34,7 +34,7 @@ TEST(OnceCache, ConcurrentThreadsComputeEachKeyOnce) {
     for (int t = 0; t < kThreads; ++t)
       ASSERT_EQ(got[static_cast<size_t>(t)], "volume" + std::to_string(t % kKeys));
     for (const auto& times : calls_made) ASSERT_EQ(times, 1);
-    ASSERT_EQ(once.known().size(), size_t{kKeys});
+    ASSERT_EQ(once.computed_values().size(), size_t{kKeys});
   }
 }
 

@@ -9,12 +9,12 @@ namespace o2lab {
 
 /// Sleeps until the lab time `until`. If `hub` reports an error meanwhile, such as a node's panic, that error
 /// is thrown at once.
-inline void pass_time(WaitHub& hub, const std::string& what, TimePoint until) {
+inline void sleep_interruptibly_until(WaitHub& hub, const std::string& what, TimePoint until) {
   const ClockDeadline exact(until);
   hub.wait(
       what, Deadline::at(until + 10s),
       [until] {
-        return Seen{Clock::now() >= until, "it is not time yet"};
+        return PredicateResult{Clock::now() >= until, "it is not time yet"};
       },
       10ms);
 }

@@ -39,7 +39,7 @@ bool is_root_of_repository(const fs::path& dir) {
   return fs::is_directory(dir / "lab") && fs::is_directory(dir / "kernel-config");
 }
 
-fs::path search_upwards(fs::path dir) {
+fs::path find_repository_above(fs::path dir) {
   for (; dir != dir.parent_path(); dir = dir.parent_path())
     if (is_root_of_repository(dir)) return dir;
   return {};
@@ -55,11 +55,11 @@ fs::path cache_dir() {
   return xdg_dir("XDG_CACHE_HOME", ".cache");
 }
 
-fs::path published_lab_file(const std::string& id) {
+fs::path lab_discovery_file(const std::string& id) {
   return state_dir() / "labs" / (id + ".json");
 }
 
-void link_latest(const fs::path& results, const std::string& run) {
+void update_latest_run_link(const fs::path& results, const std::string& run) {
   std::error_code ignored;
   if (fs::is_symlink(results / "latest", ignored)) fs::remove(results / "latest", ignored);
   fs::create_directory_symlink(run, results / "latest", ignored);
@@ -70,8 +70,8 @@ fs::path repository_root() {
   if (is_installed()) return installed_root();
   std::error_code error;
   const fs::path program = fs::read_symlink("/proc/self/exe", error);
-  fs::path found = error ? fs::path() : search_upwards(program.parent_path());
-  if (found.empty()) found = search_upwards(fs::current_path());
+  fs::path found = error ? fs::path() : find_repository_above(program.parent_path());
+  if (found.empty()) found = find_repository_above(fs::current_path());
   if (found.empty())
     fail(ErrorKind::environment,
          "the o2lab repository was not found above the program or the working directory: set O2LAB_ROOT");

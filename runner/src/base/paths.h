@@ -13,12 +13,12 @@ fs::path state_dir();
 /// `$XDG_CACHE_HOME/o2lab` (default ~/.cache/o2lab): kernels, images, libvirt's capability cache.
 fs::path cache_dir();
 /// Returns the path of the file through which other processes find the running lab `id`.
-fs::path published_lab_file(const std::string& id);
+fs::path lab_discovery_file(const std::string& id);
 /// Creates a directory for the sockets of one lab, mode 0700, with a random name, in one of
 /// runtime_dir_parent_candidates().
 fs::path make_runtime_dir();
 /// Points the symbolic link RESULTS/latest to this run; ignores errors.
-void link_latest(const fs::path& results, const std::string& run);
+void update_latest_run_link(const fs::path& results, const std::string& run);
 /// Free bytes for this user on the file system of `path`, which need not exist yet.
 uint64_t free_bytes(fs::path path);
 /// Returns the root of the repository. The first of these applies: $O2LAB_ROOT; installed_root() for an

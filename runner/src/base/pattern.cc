@@ -30,13 +30,13 @@ Pattern::Pattern(const std::string& expression) try
 
 Pattern::~Pattern() = default;
 
-std::optional<Pattern::Match> Pattern::whole(const std::string& text) const {
+std::optional<Pattern::Match> Pattern::match_whole(const std::string& text) const {
   std::smatch found;
   std::regex_match(text, found, compiled_->regex);
   return match_of(found);
 }
 
-std::optional<Pattern::Match> Pattern::first(const std::string& text) const {
+std::optional<Pattern::Match> Pattern::find_first(const std::string& text) const {
   std::smatch found;
   std::regex_search(text, found, compiled_->regex);
   return match_of(found);
@@ -46,7 +46,7 @@ std::string Pattern::replace_all(const std::string& text, const char* by) const 
   return std::regex_replace(text, compiled_->regex, by);
 }
 
-bool pattern_matches(const std::string& pattern, const std::string& name) {
+bool wildcard_matches(const std::string& pattern, const std::string& name) {
   return ::fnmatch(pattern.c_str(), name.c_str(), FNM_NOESCAPE) == 0;
 }
 

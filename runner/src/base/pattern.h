@@ -25,8 +25,8 @@ class Pattern {
     std::string before, after;
   };
   /// Returns the match if the expression matches the whole of `text`, like std::regex_match().
-  std::optional<Match> whole(const std::string& text) const;
-  std::optional<Match> first(const std::string& text) const;
+  std::optional<Match> match_whole(const std::string& text) const;
+  std::optional<Match> find_first(const std::string& text) const;
   std::string replace_all(const std::string& text, const char* by) const;
 
  private:
@@ -35,6 +35,6 @@ class Pattern {
 };
 
 /// True if `name` matches a GoogleTest filter pattern (wildcards * and ?; here also [...]).
-bool pattern_matches(const std::string& pattern, const std::string& name);
+bool wildcard_matches(const std::string& pattern, const std::string& name);
 
 }  // namespace o2lab

@@ -27,20 +27,20 @@ std::string ExitStatus::text() const {
 
 namespace {
 
-ExitStatus decode(int status) {
+ExitStatus decode_wait_status(int status) {
   if (WIFSIGNALED(status)) return {-1, WTERMSIG(status)};
   return {WEXITSTATUS(status), 0};
 }
 
 /// $PATH and the sbin directories: fsck, mkfs and modprobe are in /usr/sbin, which a regular Debian user's
 /// PATH lacks.
-std::string search_path() {
+std::string program_search_path() {
   const char* path = std::getenv("PATH");
   return std::string(path != nullptr ? path : "/usr/bin:/bin") + ":/usr/sbin:/sbin";
 }
 
 std::vector<std::string> environment_with(std::map<std::string, std::string> extra) {
-  extra.emplace("PATH", search_path());
+  extra.emplace("PATH", program_search_path());
   std::vector<std::string> out;
   for (char** e = environ; *e != nullptr; ++e) {
     const std::string_view entry(*e);
@@ -50,7 +50,7 @@ std::vector<std::string> environment_with(std::map<std::string, std::string> ext
   return out;
 }
 
-std::vector<char*> pointers(std::vector<std::string>& strings) {
+std::vector<char*> to_c_string_array(std::vector<std::string>& strings) {
   std::vector<char*> out;
   for (std::string& s : strings) out.push_back(s.data());
   out.push_back(nullptr);
@@ -59,9 +59,9 @@ std::vector<char*> pointers(std::vector<std::string>& strings) {
 
 /// Arguments for posix_spawn(3). Unlike fork(2) it does not copy the address space, which matters here: the
 /// runner uses much memory and starts several programs per case.
-class SpawnPlan {
+class PosixSpawnSetup {
  public:
-  SpawnPlan() {
+  PosixSpawnSetup() {
     ::posix_spawn_file_actions_init(&files_);
     ::posix_spawnattr_init(&attributes_);
     sigset_t none;
@@ -69,9 +69,9 @@ class SpawnPlan {
     ::posix_spawnattr_setsigmask(&attributes_, &none);
     ::posix_spawnattr_setflags(&attributes_, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK);
   }
-  SpawnPlan(const SpawnPlan&) = delete;
-  SpawnPlan& operator=(const SpawnPlan&) = delete;
-  ~SpawnPlan() {
+  PosixSpawnSetup(const PosixSpawnSetup&) = delete;
+  PosixSpawnSetup& operator=(const PosixSpawnSetup&) = delete;
+  ~PosixSpawnSetup() {
     ::posix_spawn_file_actions_destroy(&files_);
     ::posix_spawnattr_destroy(&attributes_);
   }
@@ -115,9 +115,9 @@ Process Process::start(const Options& options) {
   }
   std::vector<std::string> args = options.argv;
   std::vector<std::string> env = environment_with(options.env);
-  const std::vector<char*> argv = pointers(args);
-  const std::vector<char*> envp = pointers(env);
-  SpawnPlan plan;
+  const std::vector<char*> argv = to_c_string_array(args);
+  const std::vector<char*> envp = to_c_string_array(env);
+  PosixSpawnSetup plan;
   plan.input_from(options.in);
   if (out) plan.output_to(out.get());
   const pid_t pid = plan.start(program.c_str(), argv.data(), envp.data());
@@ -147,7 +147,7 @@ Process::~Process() {
 std::optional<ExitStatus> Process::poll() {
   if (status_) return status_;
   int status = 0;
-  if (::waitpid(pid_, &status, WNOHANG) == pid_) status_ = decode(status);
+  if (::waitpid(pid_, &status, WNOHANG) == pid_) status_ = decode_wait_status(status);
   return status_;
 }
 
@@ -164,18 +164,18 @@ ExitStatus Process::stop(Duration grace) {
   if (poll()) return *status_;
   if (grace > Duration::zero()) {
     signal(SIGTERM);
-    if (wait(Deadline::of_host(grace))) return *status_;
+    if (wait(Deadline::in_host_time(grace))) return *status_;
   }
   signal(SIGKILL);
   int status = 0;
   while (::waitpid(pid_, &status, 0) < 0 && errno == EINTR) {
   }
-  status_ = decode(status);
+  status_ = decode_wait_status(status);
   return *status_;
 }
 
 void Process::stop_group(Duration grace) {
-  const Deadline deadline = Deadline::of_host(grace);
+  const Deadline deadline = Deadline::in_host_time(grace);
   ::kill(-pid_, SIGTERM);
   wait(deadline);
   constexpr int kPollMs = 20;  // only the leader is our child, so the rest of the group must be polled
@@ -187,7 +187,7 @@ void Process::signal(int number) const {
   if (!status_ && pid_ > 0) ::kill(pid_, number);
 }
 
-RunOutput run_program(const std::vector<std::string>& argv, Deadline deadline) {
+ProgramResult run_program(const std::vector<std::string>& argv, Deadline deadline) {
   char name[] = "/tmp/o2lab-out-XXXXXX";
   const UniqueFd fd(::mkostemp(name, O_CLOEXEC));
   if (!fd) fail_errno("create a temporary file in /tmp");
@@ -205,7 +205,7 @@ RunOutput run_program(const std::vector<std::string>& argv, Deadline deadline) {
 }
 
 fs::path find_program(const std::string& name) {
-  for (const std::string& folder : split_at(search_path(), ':')) {
+  for (const std::string& folder : split_at(program_search_path(), ':')) {
     fs::path candidate = fs::path(folder) / name;
     if (::access(candidate.c_str(), X_OK) == 0) return candidate;
   }
@@ -215,7 +215,7 @@ fs::path find_program(const std::string& name) {
 namespace {
 
 /// Fields of /proc/PID/stat from the third on (proc(5)); empty when there is no such process.
-std::vector<std::string> stat_fields(pid_t pid) {
+std::vector<std::string> proc_stat_fields(pid_t pid) {
   const std::string stat = read_file_or_empty(fmt::format("/proc/{}/stat", pid));
   // The program name (field 2) may hold blanks and parentheses, so fields are counted from the last ')'.
   const size_t after_name = stat.rfind(')');
@@ -225,13 +225,13 @@ std::vector<std::string> stat_fields(pid_t pid) {
 
 }  // namespace
 
-unsigned long long start_time_of(pid_t pid) {
-  const std::vector<std::string> fields = stat_fields(pid);
+unsigned long long process_start_ticks(pid_t pid) {
+  const std::vector<std::string> fields = proc_stat_fields(pid);
   return fields.size() > 19 ? std::stoull(fields[19]) : 0;
 }
 
-bool process_runs(pid_t pid, unsigned long long start_time) {
-  const std::vector<std::string> fields = stat_fields(pid);
+bool process_is_running(pid_t pid, unsigned long long start_time) {
+  const std::vector<std::string> fields = proc_stat_fields(pid);
   return fields.size() > 19 && fields[0] != "Z" && fields[0] != "X" && std::stoull(fields[19]) == start_time;
 }
 

@@ -60,14 +60,14 @@ class Process {
   std::optional<ExitStatus> status_;
 };
 
-struct RunOutput {
+struct ProgramResult {
   ExitStatus status;
   std::string out;  ///< stdout and stderr, interleaved
 };
 
 /// Runs a program to completion and captures its output. If the deadline passes, kills the program and throws
 /// ErrorKind::timeout.
-RunOutput run_program(const std::vector<std::string>& argv, Deadline deadline);
+ProgramResult run_program(const std::vector<std::string>& argv, Deadline deadline);
 
 /// Full path of a program in PATH (and the sbin directories, which an ordinary user's PATH lacks), empty when
 /// there is none.
@@ -75,9 +75,9 @@ fs::path find_program(const std::string& name);
 
 /// Clock ticks since boot at which `pid` started (field 22 of /proc/PID/stat, proc(5)); 0 when there is no
 /// such process. Pid and start time together identify a process even when pids are reused.
-unsigned long long start_time_of(pid_t pid);
+unsigned long long process_start_ticks(pid_t pid);
 /// Whether the process with this pid and start time is running. Zombies do not count (PID 1 may take seconds
 /// to reap them).
-bool process_runs(pid_t pid, unsigned long long start_time);
+bool process_is_running(pid_t pid, unsigned long long start_time);
 
 }  // namespace o2lab

@@ -12,7 +12,7 @@ namespace o2lab {
 
 /// Returns the message of the input error that `call` must throw; "accepted" if it throws none.
 template <typename Call>
-std::string refusal_of(const Call& call) {
+std::string input_error_of(const Call& call) {
   try {
     call();
   } catch (const Error& error) {

@@ -17,15 +17,15 @@ namespace {
 
 /// The longest socket path in a lab's directory is libvirt's: it has the domain's number and the first 20
 /// bytes of its name.
-constexpr std::string_view kLongestSocket =
+constexpr std::string_view kLongestSocketSubpath =
     "/o2lab-XXXXXX/libvirt/lib/qemu/domain-9999-o2lab-f0217a59-node4/monitor.sock";
-constexpr size_t kLongestPath = 107;
-constexpr size_t kLongestParent = kLongestPath - kLongestSocket.size();
+constexpr size_t kMaxSocketPathLength = 107;
+constexpr size_t kMaxRuntimeParentLength = kMaxSocketPathLength - kLongestSocketSubpath.size();
 
 /// Highest UID of a system user for systemd. logind leaves the files of these users in /dev/shm alone.
-constexpr uid_t kLastSystemUser = 999;
+constexpr uid_t kMaxSystemUid = 999;
 
-bool lingers(uid_t user) {
+bool has_logind_linger(uid_t user) {
   const passwd* entry = ::getpwuid(user);
   std::error_code ignored;
   return entry != nullptr && fs::exists(fs::path("/var/lib/systemd/linger") / entry->pw_name, ignored);
@@ -39,22 +39,24 @@ RuntimeEnvironment runtime_environment() {
   std::error_code ignored;
   // logind is running if this directory exists; sd_login(3) uses the same check.
   const bool logind = fs::exists("/run/systemd/seats", ignored);
-  return {xdg != nullptr ? xdg : "", user, logind && !lingers(user)};
+  return {xdg != nullptr ? xdg : "", user, logind && !has_logind_linger(user)};
 }
 
-std::vector<fs::path> runtime_parents(const RuntimeEnvironment& here) {
+std::vector<fs::path> runtime_dir_parent_candidates(const RuntimeEnvironment& here) {
   std::vector<fs::path> out;
-  const bool removed_at_logout = here.cleaned_at_logout && here.xdg == fmt::format("/run/user/{}", here.user);
-  if (here.xdg.starts_with('/') && here.xdg.size() <= kLongestParent && !removed_at_logout)
-    out.emplace_back(here.xdg);
+  const bool removed_at_logout =
+      here.cleaned_at_logout && here.xdg_runtime_dir == fmt::format("/run/user/{}", here.user);
+  if (here.xdg_runtime_dir.starts_with('/') && here.xdg_runtime_dir.size() <= kMaxRuntimeParentLength &&
+      !removed_at_logout)
+    out.emplace_back(here.xdg_runtime_dir);
   // libvirt syncs small files to disk ten times per node, which takes no time on a RAM file system.
-  if (!here.cleaned_at_logout || here.user <= kLastSystemUser) out.emplace_back("/dev/shm");
+  if (!here.cleaned_at_logout || here.user <= kMaxSystemUid) out.emplace_back("/dev/shm");
   out.emplace_back("/tmp");
   return out;
 }
 
 fs::path make_runtime_dir() {
-  const std::vector<fs::path> parents = runtime_parents(runtime_environment());
+  const std::vector<fs::path> parents = runtime_dir_parent_candidates(runtime_environment());
   for (const fs::path& parent : parents) {
     if (::access(parent.c_str(), W_OK | X_OK) != 0) continue;
     std::string pattern = parent / "o2lab-XXXXXX";
@@ -65,7 +67,7 @@ fs::path make_runtime_dir() {
   fail(
       ErrorKind::environment,
       "cannot create a directory for the lab's sockets in {}: set XDG_RUNTIME_DIR to a writable directory with a path of at most {} bytes",
-      fmt::join(names, " or "), kLongestParent);
+      fmt::join(names, " or "), kMaxRuntimeParentLength);
 }
 
 }  // namespace o2lab

@@ -18,7 +18,7 @@ void Sha256::add(const void* bytes, size_t size) {
   EVP_DigestUpdate(context_.get(), bytes, size);
 }
 
-std::string Sha256::end() {
+std::string Sha256::finish_hex() {
   std::array<unsigned char, EVP_MAX_MD_SIZE> sum{};
   unsigned length = 0;
   EVP_DigestFinal_ex(context_.get(), sum.data(), &length);
@@ -30,7 +30,7 @@ std::string Sha256::end() {
 std::string sha256_of(std::string_view text) {
   Sha256 sum;
   sum.add(text.data(), text.size());
-  return sum.end();
+  return sum.finish_hex();
 }
 
 }  // namespace o2lab

@@ -18,7 +18,7 @@ class Sha256 {
   Sha256();
   void add(const void* bytes, size_t size);
   /// Finishes the hash and returns it as 64 lower-case hex digits. No data can be added afterwards.
-  std::string end();
+  std::string finish_hex();
 
  private:
   std::unique_ptr<evp_md_ctx_st, void (*)(evp_md_ctx_st*)> context_;

@@ -11,13 +11,13 @@
 
 namespace o2lab {
 
-void side_by_side(size_t count, const std::function<void(size_t)>& work) {
+void run_in_parallel(size_t count, const std::function<void(size_t)>& work) {
   if (count == 1) return work(0);
   std::vector<std::future<void>> running;
   running.reserve(count);
   for (size_t index = 0; index < count; ++index)
     running.push_back(std::async(std::launch::async, [&work, index] {
-      const AtWork busy;
+      const BusyScope busy;
       work(index);
     }));
   const IdleScope idle;

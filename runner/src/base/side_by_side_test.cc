@@ -14,7 +14,7 @@ namespace side_by_side_test {
 TEST(RunInParallel, AllCallsRunConcurrently) {
   std::latch all(8);  // hangs unless all run concurrently
   std::atomic<size_t> sum = 0;
-  side_by_side(8, [&](size_t index) {
+  run_in_parallel(8, [&](size_t index) {
     all.arrive_and_wait();
     sum += index;
   });
@@ -24,7 +24,7 @@ TEST(RunInParallel, AllCallsRunConcurrently) {
 TEST(RunInParallel, WaitsForAllCallsAndCombinesTheirErrors) {
   std::atomic<size_t> done = 0;
   try {
-    side_by_side(4, [&](size_t index) {
+    run_in_parallel(4, [&](size_t index) {
       if (index == 1) fail(ErrorKind::timeout, "first");
       if (index == 2) fail(ErrorKind::check, "second");
       ++done;

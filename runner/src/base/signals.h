@@ -12,16 +12,16 @@ namespace o2lab {
 
 /// While this object exists, SIGINT, SIGTERM and SIGHUP raise stop() instead of ending the process. At most
 /// one may exist at a time.
-class SignalStop {
+class StopSignalHandler {
  public:
-  SignalStop();
-  SignalStop(const SignalStop&) = delete;
-  SignalStop& operator=(const SignalStop&) = delete;
-  ~SignalStop();
+  StopSignalHandler();
+  StopSignalHandler(const StopSignalHandler&) = delete;
+  StopSignalHandler& operator=(const StopSignalHandler&) = delete;
+  ~StopSignalHandler();
 
   const StopFd& stop() const { return stop_; }
   /// Returns the first signal that was received, or 0.
-  int received() const;
+  int first_signal_received() const;
 
  private:
   static constexpr std::array<int, 3> signals_{SIGINT, SIGTERM, SIGHUP};

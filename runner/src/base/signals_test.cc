@@ -8,27 +8,27 @@
 namespace o2lab {
 namespace signals_test {
 
-TEST(SignalStop, SignalRaisesTheStopInsteadOfKilling) {
-  const SignalStop signals;
+TEST(StopSignalHandler, SignalRaisesTheStopInsteadOfKilling) {
+  const StopSignalHandler signals;
   EXPECT_FALSE(signals.stop().raised());
   ::raise(SIGTERM);
   ::raise(SIGINT);
   EXPECT_TRUE(signals.stop().raised());
-  EXPECT_EQ(signals.received(), SIGTERM);
+  EXPECT_EQ(signals.first_signal_received(), SIGTERM);
 }
 
-TEST(SignalStop, RestoresThePreviousHandlers) {
+TEST(StopSignalHandler, RestoresThePreviousHandlers) {
   struct sigaction before {};
   ::sigaction(SIGHUP, nullptr, &before);
-  { const SignalStop signals; }
+  { const StopSignalHandler signals; }
   struct sigaction after {};
   ::sigaction(SIGHUP, nullptr, &after);
   EXPECT_EQ(after.sa_handler, before.sa_handler);
 }
 
-TEST(SignalStop, OnlyOneMayExist) {
-  const SignalStop signals;
-  EXPECT_THROW(SignalStop second, Error);
+TEST(StopSignalHandler, OnlyOneMayExist) {
+  const StopSignalHandler signals;
+  EXPECT_THROW(StopSignalHandler second, Error);
 }
 
 }  // namespace signals_test

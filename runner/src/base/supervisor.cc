@@ -34,28 +34,28 @@ struct CleanupPaths {
   std::array<char, 1024> file;
   std::array<char, 1024> published;
 };
-struct Shared {
+struct SupervisorSharedMemory {
   std::array<CleanupPaths, 64> cleanup_paths;
   std::array<std::atomic<bool>, 64> taken;
 };
 static_assert(std::atomic<bool>::is_always_lock_free);
 
-Shared* shared_with_supervisor = nullptr;
+SupervisorSharedMemory* shared_with_supervisor = nullptr;
 CleanupPaths* own_cleanup_paths = nullptr;
-pid_t supervisor = 0;
+pid_t own_supervisor_pid = 0;
 
 void store_path(std::array<char, 1024>& to, const fs::path& path) {
   const bool fits = path.native().size() < to.size();
   std::snprintf(to.data(), to.size(), "%s", fits ? path.c_str() : "");
 }
 
-struct Child {
+struct SupervisedChild {
   pid_t pid = -1;
   std::optional<int> result;
 };
 
 // Reaps all children that have exited. Returns false if this process has no children left.
-bool reap(Child& child) {
+bool reap_exited_children(SupervisedChild& child) {
   for (;;) {
     int status = 0;
     const pid_t pid = ::waitpid(-1, &status, WNOHANG);
@@ -91,9 +91,9 @@ std::vector<pid_t> own_children() {
 // Kills all descendants, one generation per iteration. Only direct children are signalled, because no other
 // process can reap them and so their pids cannot have been reused. When a child dies, its children become
 // children of this process (the subreaper).
-void kill_descendants(Child& child, int signals) {
+void kill_descendants(SupervisedChild& child, int signals) {
   const Deadline deadline = Deadline::in(10s);
-  while (reap(child)) {
+  while (reap_exited_children(child)) {
     if (deadline.passed()) {
       fmt::print(stderr, "o2lab: {} processes of this run survived SIGKILL (stuck in the kernel)\n",
                  own_children().size());
@@ -108,7 +108,7 @@ void kill_descendants(Child& child, int signals) {
   }
 }
 
-void watch(Child& child, int signals) {
+void forward_signals_until_exit(SupervisedChild& child, int signals) {
   while (!child.result) {
     pollfd wake{signals, POLLIN, 0};
     ::poll(&wake, 1, -1);
@@ -121,18 +121,18 @@ void watch(Child& child, int signals) {
       else if (number != SIGCHLD && info.ssi_code != SI_KERNEL)
         ::kill(child.pid, number);
     }
-    reap(child);
+    reap_exited_children(child);
   }
 }
 
-[[noreturn]] void run_child(const std::function<int()>& body, pid_t parent, Shared* shared, size_t slot,
-                            const sigset_t& mask) {
+[[noreturn]] void run_child(const std::function<int()>& body, pid_t parent, SupervisorSharedMemory* shared,
+                            size_t slot, const sigset_t& mask) {
   ::prctl(PR_SET_PDEATHSIG, SIGTERM);
   if (::getppid() != parent) ::_exit(128 + SIGTERM);  // the parent died before prctl()
   ::sigprocmask(SIG_SETMASK, &mask, nullptr);
   shared_with_supervisor = shared;
   own_cleanup_paths = &shared->cleanup_paths[slot];
-  supervisor = parent;
+  own_supervisor_pid = parent;
   int result = 3;
   try {
     result = body();
@@ -152,7 +152,7 @@ void remove_paths(CleanupPaths& cleanup_paths) {
   cleanup_paths.folder[0] = cleanup_paths.file[0] = cleanup_paths.published[0] = '\0';
 }
 
-size_t take_slot(Shared& shared) {
+size_t claim_cleanup_slot(SupervisorSharedMemory& shared) {
   for (size_t slot = 0; slot < shared.taken.size(); ++slot)
     if (!shared.taken[slot].exchange(true)) return slot;
   fail(ErrorKind::infra, "more than {} nested supervisors", shared.taken.size());
@@ -162,14 +162,15 @@ size_t take_slot(Shared& shared) {
 
 int run_under_supervisor(const std::function<int()>& body) {
   if (::prctl(PR_SET_CHILD_SUBREAPER, 1) != 0) fail_errno("prctl(PR_SET_CHILD_SUBREAPER)");
-  Shared* shared = shared_with_supervisor;
+  SupervisorSharedMemory* shared = shared_with_supervisor;
   const bool outermost = shared == nullptr;
   if (outermost) {
-    void* page = ::mmap(nullptr, sizeof(Shared), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    void* page = ::mmap(nullptr, sizeof(SupervisorSharedMemory), PROT_READ | PROT_WRITE,
+                        MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (page == MAP_FAILED) fail_errno("mmap");
-    shared = static_cast<Shared*>(page);
+    shared = static_cast<SupervisorSharedMemory*>(page);
   }
-  const size_t slot = take_slot(*shared);
+  const size_t slot = claim_cleanup_slot(*shared);
   sigset_t watched;
   sigset_t before;
   sigemptyset(&watched);
@@ -180,15 +181,15 @@ int run_under_supervisor(const std::function<int()>& body) {
   std::fflush(nullptr);
 
   const pid_t parent = ::getpid();
-  Child child;
+  SupervisedChild child;
   child.pid = ::fork();
   if (child.pid < 0) fail_errno("fork");
   if (child.pid == 0) run_child(body, parent, shared, slot, before);
-  watch(child, signals.get());
+  forward_signals_until_exit(child, signals.get());
   kill_descendants(child, signals.get());
   if (outermost) {
     for (CleanupPaths& cleanup_paths : shared->cleanup_paths) remove_paths(cleanup_paths);
-    ::munmap(shared, sizeof(Shared));
+    ::munmap(shared, sizeof(SupervisorSharedMemory));
   } else {
     remove_paths(shared->cleanup_paths[slot]);
     shared->taken[slot] = false;
@@ -197,18 +198,18 @@ int run_under_supervisor(const std::function<int()>& body) {
   return *child.result;
 }
 
-void leave_clean(const fs::path& folder, const fs::path& file) {
+void remove_at_exit(const fs::path& folder, const fs::path& file) {
   if (own_cleanup_paths == nullptr) return;
   store_path(own_cleanup_paths->folder, folder);
   store_path(own_cleanup_paths->file, file);
 }
 
-void leave_clean_published(const fs::path& file) {
+void remove_published_at_exit(const fs::path& file) {
   if (own_cleanup_paths != nullptr) store_path(own_cleanup_paths->published, file);
 }
 
 pid_t supervisor_pid() {
-  return supervisor;
+  return own_supervisor_pid;
 }
 
 }  // namespace o2lab

@@ -27,10 +27,10 @@ int run_under_supervisor(const std::function<int()>& body);
 /// In the child: registers a directory and a file that the supervisor removes when the child has exited. Each
 /// call replaces the previous paths; an empty path means none. Has no effect without a supervisor. Paths
 /// longer than 1,023 bytes are ignored.
-void leave_clean(const fs::path& folder, const fs::path& file);
+void remove_at_exit(const fs::path& folder, const fs::path& file);
 /// Registers the file through which other processes find the lab (lab_discovery_file()), so that the
 /// supervisor removes it when the child has exited.
-void leave_clean_published(const fs::path& file);
+void remove_published_at_exit(const fs::path& file);
 
 /// Returns the pid of this process's supervisor, or 0 if it has none.
 pid_t supervisor_pid();

@@ -82,7 +82,7 @@ void spawn_daemon(int out) {
 // Whether the process has exited and been reaped within 5 s.
 bool gone_soon(pid_t pid) {
   const Deadline deadline = Deadline::in(5s);
-  while (start_time_of(pid) != 0) {
+  while (process_start_ticks(pid) != 0) {
     if (deadline.passed()) return false;
     ::poll(nullptr, 0, 5);
   }
@@ -126,7 +126,7 @@ TEST(Supervisor, DaemonsAndTheirChildrenEndWithAChildThatIsKilled) {
   });
   std::vector<pid_t> all;
   for (int i = 0; i < 3; ++i) all.push_back(lab.read_report());
-  for (const pid_t pid : all) EXPECT_NE(start_time_of(pid), 0U);
+  for (const pid_t pid : all) EXPECT_NE(process_start_ticks(pid), 0U);
   // Kill only the body: it is in this session, while the daemons have their own.
   for (const pid_t pid : all)
     if (::getsid(pid) == ::getsid(0)) ::kill(pid, SIGKILL);
@@ -141,7 +141,7 @@ TEST(Supervisor, OuterSupervisorRemovesThePathsOfNestedOnes) {
     const pid_t below = ::fork();
     if (below == 0)
       ::_exit(run_under_supervisor([&]() -> int {
-        leave_clean(dir, {});
+        remove_at_exit(dir, {});
         report_pid(out, ::getpid());
         sleep_for_ever();
       }));
@@ -163,11 +163,11 @@ TEST(Supervisor, OuterSupervisorRemovesThePathsOfNestedOnes) {
 TEST(Supervisor, ForwardsSignals) {
   for (const int number : {SIGINT, SIGTERM, SIGHUP}) {
     Supervised lab([](int out) {
-      const SignalStop signals;
+      const StopSignalHandler signals;
       report_pid(out, ::getpid());
       pollfd p{signals.stop().get(), POLLIN, 0};
       while (!signals.stop().raised()) ::poll(&p, 1, 20000);
-      return signals.received();
+      return signals.first_signal_received();
     });
     lab.read_report();
     ::kill(lab.pid(), number);
@@ -177,11 +177,11 @@ TEST(Supervisor, ForwardsSignals) {
 
 TEST(Supervisor, ChildIsSignalledWhenTheSupervisorDies) {
   Supervised lab([](int out) {
-    const SignalStop signals;
+    const StopSignalHandler signals;
     report_pid(out, ::getpid());
     pollfd p{signals.stop().get(), POLLIN, 0};
     while (!signals.stop().raised()) ::poll(&p, 1, 20000);
-    report_pid(out, signals.received());
+    report_pid(out, signals.first_signal_received());
     return 0;
   });
   const pid_t child = lab.read_report();
@@ -198,8 +198,8 @@ TEST(Supervisor, RemovesTheRegisteredPaths) {
   const fs::path published = folder.native() + ".json";
   write_file(published, "x");
   Supervised lab([&](int) -> int {
-    leave_clean(folder, file);
-    leave_clean_published(published);
+    remove_at_exit(folder, file);
+    remove_published_at_exit(published);
     ::raise(SIGKILL);
     return 0;
   });

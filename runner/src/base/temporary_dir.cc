@@ -33,7 +33,7 @@ void remove_orphaned_dirs(const fs::path& parent) {
     int pid = 0, used = 0;
     unsigned long long start = 0;
     if (std::sscanf(name.c_str(), "o2lab-%d-%llu%n", &pid, &start, &used) == 2 &&
-        name.compare(static_cast<size_t>(used), mark.size(), mark) == 0 && start_time_of(pid) != start)
+        name.compare(static_cast<size_t>(used), mark.size(), mark) == 0 && process_start_ticks(pid) != start)
       fs::remove_all(entry.path(), ignored);
   }
 }
@@ -45,7 +45,7 @@ TemporaryDir::TemporaryDir(const fs::path& parent) {
   fs::create_directories(parent, error);
   remove_orphaned_dirs(parent);
   std::string pattern =
-      (parent / fmt::format("o2lab-{}-{}{}XXXXXX", ::getpid(), start_time_of(::getpid()), host_tag()))
+      (parent / fmt::format("o2lab-{}-{}{}XXXXXX", ::getpid(), process_start_ticks(::getpid()), host_tag()))
           .native();
   if (error || ::mkdtemp(pattern.data()) == nullptr)
     fail(ErrorKind::environment, "{}: cannot create a temporary directory there: {}", parent.native(),

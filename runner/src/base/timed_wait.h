@@ -14,7 +14,7 @@ namespace o2lab {
 inline void wait_until(std::condition_variable& changed, std::unique_lock<std::mutex>& lock,
                        TimePoint until) {
   const Duration left = until - Clock::now();
-  if (left > Duration::zero()) changed.wait_for(lock, host_nap(left));
+  if (left > Duration::zero()) changed.wait_for(lock, host_sleep_time(left));
 }
 
 /// Waits until `done()` is true; returns false when `until` passes first.
@@ -32,7 +32,7 @@ bool wait_until(std::condition_variable& changed, std::unique_lock<std::mutex>& 
 inline std::unique_lock<std::timed_mutex> try_lock_until_deadline(std::timed_mutex& mutex,
                                                                   Deadline deadline) {
   std::unique_lock lock(mutex, std::try_to_lock);
-  while (!lock && !deadline.passed() && !lock.try_lock_for(host_nap(deadline.left()))) {
+  while (!lock && !deadline.passed() && !lock.try_lock_for(host_sleep_time(deadline.left()))) {
   }
   return lock;
 }
@@ -40,7 +40,7 @@ inline std::unique_lock<std::timed_mutex> try_lock_until_deadline(std::timed_mut
 /// Waits for `work`; returns false when the deadline passes first.
 template <class Result>
 bool wait_for_future(const std::future<Result>& work, Deadline deadline) {
-  while (work.wait_for(host_nap(deadline.left())) == std::future_status::timeout)
+  while (work.wait_for(host_sleep_time(deadline.left())) == std::future_status::timeout)
     if (deadline.passed()) return false;
   return true;
 }

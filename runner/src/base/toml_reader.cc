@@ -12,14 +12,15 @@ namespace o2lab {
 
 namespace {
 
-struct Unit {
+struct UnitSuffix {
   const char* name;
   double factor;
 };
 
 /// Parses a number with a unit: "4 s" with {"ms", 1}, {"s", 1000} gives 4000. Empty when number or unit is
 /// invalid, or when the result is not a whole number.
-std::optional<uint64_t> with_unit(std::string_view text, std::initializer_list<Unit> units) {
+std::optional<uint64_t> parse_number_with_unit(std::string_view text,
+                                               std::initializer_list<UnitSuffix> units) {
   if (text.empty() || text.front() < '0' || text.front() > '9') return {};
   double number = 0;
   const auto [end, error] =
@@ -27,7 +28,7 @@ std::optional<uint64_t> with_unit(std::string_view text, std::initializer_list<U
   if (error != std::errc()) return {};
   std::string_view unit(end, static_cast<size_t>(text.data() + text.size() - end));
   while (!unit.empty() && unit.front() == ' ') unit.remove_prefix(1);
-  for (const Unit& known : units) {
+  for (const UnitSuffix& known : units) {
     if (unit != known.name) continue;
     const double value = number * known.factor;
     if (value > 1e18 || std::abs(value - std::round(value)) > 1e-6) return {};
@@ -36,7 +37,7 @@ std::optional<uint64_t> with_unit(std::string_view text, std::initializer_list<U
   return {};
 }
 
-std::string type_of(const toml::node& node) {
+std::string toml_type_name(const toml::node& node) {
   switch (node.type()) {
     case toml::node_type::string:
       return "string";
@@ -57,13 +58,13 @@ std::string type_of(const toml::node& node) {
 
 }  // namespace
 
-std::string spell(Duration d) {
+std::string format_toml_duration(Duration d) {
   const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(d).count();
   if (ms % 60'000 == 0 && ms > 0) return fmt::format("{} min", ms / 60'000);
   return ms % 1000 == 0 ? fmt::format("{} s", ms / 1000) : fmt::format("{} ms", ms);
 }
 
-std::string spell_size(uint64_t bytes) {
+std::string format_toml_size(uint64_t bytes) {
   const uint64_t mib = bytes >> 20;
   if (mib % (1 << 20) == 0) return fmt::format("{} TiB", mib >> 20);
   return mib % 1024 == 0 ? fmt::format("{} GiB", mib >> 10) : fmt::format("{} MiB", mib);
@@ -71,7 +72,7 @@ std::string spell_size(uint64_t bytes) {
 
 TomlReader::TomlReader(std::string_view text, const fs::path& shown, std::vector<TomlSection> sections,
                        std::string example)
-    : file_(shown.native()), sections_(std::move(sections)), example_(std::move(example)) {
+    : file_(shown.native()), sections_(std::move(sections)), example_file_(std::move(example)) {
   try {
     root_ = toml::parse(text);
   } catch (const toml::parse_error& error) {
@@ -79,25 +80,26 @@ TomlReader::TomlReader(std::string_view text, const fs::path& shown, std::vector
   }
 }
 
-const TomlSection* TomlReader::section(std::string_view name) const {
+const TomlSection* TomlReader::find_section(std::string_view name) const {
   const auto found = std::find_if(sections_.begin(), sections_.end(),
                                   [&](const TomlSection& one) { return one.name == name; });
   return found == sections_.end() ? nullptr : &*found;
 }
 
-void TomlReader::refuse_unknown() const {
-  const TomlSection* top = section("");
+void TomlReader::reject_unknown_keys() const {
+  const TomlSection* top = find_section("");
   for (const auto& [key, value] : root_) {
     const std::string_view name = key.str();
     const auto named = [&](const char* known) { return name == known; };
     if (top != nullptr && std::any_of(top->keys.begin(), top->keys.end(), named)) continue;
-    const TomlSection* inside = section(name);
+    const TomlSection* inside = find_section(name);
     if (inside == nullptr)
       fail_at(key.source(), std::string(key.str()), "unknown table or key; valid names are {}",
-              known_names());
+              known_names_text());
     const toml::table* table = value.as_table();
     if (table == nullptr)
-      fail_at(key.source(), inside->name, "is a {}, not a table; write [{}]", type_of(value), inside->name);
+      fail_at(key.source(), inside->name, "is a {}, not a table; write [{}]", toml_type_name(value),
+              inside->name);
     for (const auto& [inner, unused] : *table)
       if (std::find(inside->keys.begin(), inside->keys.end(), inner.str()) == inside->keys.end())
         fail_at(inner.source(), fmt::format("{}.{}", inside->name, std::string_view(inner.str())),
@@ -105,69 +107,72 @@ void TomlReader::refuse_unknown() const {
   }
 }
 
-void TomlReader::whole_number(const char* path, int64_t& value, int64_t low, int64_t high,
-                              const char* hint) const {
+void TomlReader::read_int64(const char* path, int64_t& value, int64_t low, int64_t high,
+                            const char* hint) const {
   const toml::node* node = find(path);
   if (!node) return;
   const auto number = node->value_exact<int64_t>();
   if (!number)
-    fail_at(node->source(), path, "is a {}; write a whole number, {}..{}", type_of(*node), low, high);
+    fail_at(node->source(), path, "is a {}; write a whole number, {}..{}", toml_type_name(*node), low, high);
   if (*number < low || *number > high)
     fail_at(node->source(), path, "{} is out of range {}..{}{}", *number, low, high,
             *number < low ? hint : "");
   value = *number;
 }
 
-void TomlReader::number(const char* path, double& value, double low, double high) const {
+void TomlReader::read_number(const char* path, double& value, double low, double high) const {
   const toml::node* node = find(path);
   if (!node) return;
   const auto number = node->is_number() ? node->value<double>() : std::nullopt;
-  if (!number) fail_at(node->source(), path, "is a {}; write a number, {}..{}", type_of(*node), low, high);
+  if (!number)
+    fail_at(node->source(), path, "is a {}; write a number, {}..{}", toml_type_name(*node), low, high);
   if (!(*number >= low && *number <= high))
     fail_at(node->source(), path, "{} is out of range {}..{}", *number, low, high);
   value = *number;
 }
 
-void TomlReader::duration(const char* path, Duration& value, Duration low, Duration high) const {
+void TomlReader::read_duration(const char* path, Duration& value, Duration low, Duration high) const {
   const toml::node* node = find(path);
   if (!node) return;
   const std::string text =
       string_with_unit(*node, path, R"(write a time with its unit: "4 s", "400 ms" or "1 min")");
-  const auto ms = with_unit(text, {{"ms", 1}, {"s", 1000}, {"min", 60'000}});
+  const auto ms = parse_number_with_unit(text, {{"ms", 1}, {"s", 1000}, {"min", 60'000}});
   if (!ms)
     fail_at(node->source(), path,
             "\"{}\" is not a time in whole milliseconds; write \"4 s\", \"400 ms\" or \"1 min\"", text);
   if (*ms < static_cast<uint64_t>(low / 1ms) || *ms > static_cast<uint64_t>(high / 1ms))
-    fail_at(node->source(), path, "\"{}\" is out of range {}..{}", text, spell(low), spell(high));
+    fail_at(node->source(), path, "\"{}\" is out of range {}..{}", text, format_toml_duration(low),
+            format_toml_duration(high));
   value = std::chrono::milliseconds(*ms);
 }
 
-void TomlReader::size(const char* path, uint64_t& value, uint64_t low, uint64_t high) const {
+void TomlReader::read_byte_size(const char* path, uint64_t& value, uint64_t low, uint64_t high) const {
   const toml::node* node = find(path);
   if (!node) return;
   const std::string text =
       string_with_unit(*node, path, R"(write a size with its unit: "256 MiB" or "1 GiB")");
-  const auto mib = with_unit(text, {{"MiB", 1}, {"GiB", 1024}, {"TiB", 1 << 20}});
+  const auto mib = parse_number_with_unit(text, {{"MiB", 1}, {"GiB", 1024}, {"TiB", 1 << 20}});
   if (!mib)
     fail_at(node->source(), path, "\"{}\" is not a size in whole MiB; write \"256 MiB\" or \"1 GiB\"", text);
   if (*mib < low >> 20 || *mib > high >> 20)
-    fail_at(node->source(), path, "\"{}\" is out of range {}..{}", text, spell_size(low), spell_size(high));
+    fail_at(node->source(), path, "\"{}\" is out of range {}..{}", text, format_toml_size(low),
+            format_toml_size(high));
   value = *mib << 20;
 }
 
-void TomlReader::boolean(const char* path, bool& value) const {
+void TomlReader::read_boolean(const char* path, bool& value) const {
   const toml::node* node = find(path);
   if (!node) return;
   const auto truth = node->value_exact<bool>();
-  if (!truth) fail_at(node->source(), path, "is a {}; write true or false", type_of(*node));
+  if (!truth) fail_at(node->source(), path, "is a {}; write true or false", toml_type_name(*node));
   value = *truth;
 }
 
-std::optional<std::string> TomlReader::string(const char* path) const {
+std::optional<std::string> TomlReader::read_string(const char* path) const {
   const toml::node* node = find(path);
   if (!node) return {};
   auto text = node->value_exact<std::string>();
-  if (!text) fail_at(node->source(), path, "is a {}; write a string in quotes", type_of(*node));
+  if (!text) fail_at(node->source(), path, "is a {}; write a string in quotes", toml_type_name(*node));
   return text;
 }
 
@@ -176,23 +181,24 @@ void TomlReader::require(const char* path) const {
   const std::string_view all(path);
   const toml::node* table = root_.get(all.substr(0, all.find('.')));
   fail_at(table ? table->source() : toml::source_region{}, path, "is missing; see {} for an example",
-          example_);
+          example_file_);
 }
 
-void TomlReader::strings(const char* path, std::vector<std::string>& value) const {
+void TomlReader::read_string_list(const char* path, std::vector<std::string>& value) const {
   const toml::node* node = find(path);
   if (!node) return;
   const toml::array* array = node->as_array();
-  if (array == nullptr) fail_at(node->source(), path, "is a {}; write a list of strings", type_of(*node));
+  if (array == nullptr)
+    fail_at(node->source(), path, "is a {}; write a list of strings", toml_type_name(*node));
   value.clear();
   for (const toml::node& one : *array) {
     const auto text = one.value_exact<std::string>();
-    if (!text) fail_at(one.source(), path, "contains a {}; write strings in quotes", type_of(one));
+    if (!text) fail_at(one.source(), path, "contains a {}; write strings in quotes", toml_type_name(one));
     value.push_back(*text);
   }
 }
 
-std::string TomlReader::place(const toml::source_region& at, std::string_view key) const {
+std::string TomlReader::format_location(const toml::source_region& at, std::string_view key) const {
   return at.begin.line ? fmt::format("{}:{}: {}", file_, at.begin.line, key)
                        : fmt::format("{}: {}", file_, key);
 }
@@ -200,10 +206,10 @@ std::string TomlReader::place(const toml::source_region& at, std::string_view ke
 std::string TomlReader::string_with_unit(const toml::node& node, const char* path, const char* remedy) const {
   if (auto text = node.value_exact<std::string>()) return *text;
   if (node.is_number()) fail_at(node.source(), path, "has no unit; {}", remedy);
-  fail_at(node.source(), path, "is a {}; {}", type_of(node), remedy);
+  fail_at(node.source(), path, "is a {}; {}", toml_type_name(node), remedy);
 }
 
-std::string TomlReader::known_names() const {
+std::string TomlReader::known_names_text() const {
   std::vector<std::string> names;
   for (const TomlSection& one : sections_) {
     if (*one.name != '\0') names.push_back(fmt::format("[{}]", one.name));

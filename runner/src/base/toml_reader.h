@@ -16,9 +16,9 @@
 namespace o2lab {
 
 /// Formats a duration the way TomlReader::read_duration() reads it: "4 s", "400 ms", "1 min".
-std::string spell(Duration d);
+std::string format_toml_duration(Duration d);
 /// Formats a size the way TomlReader::read_byte_size() reads it: "256 MiB", "1 GiB".
-std::string spell_size(uint64_t bytes);
+std::string format_toml_size(uint64_t bytes);
 
 /// A table of a TOML file and its allowed keys; an empty name means the top level of the file.
 struct TomlSection {
@@ -39,29 +39,29 @@ class TomlReader {
   TomlReader& operator=(const TomlReader&) = delete;
 
   /// Throws ErrorKind::input at the first table or key that the constructor's `sections` do not list.
-  void refuse_unknown() const;
+  void reject_unknown_keys() const;
   bool has(const char* path) const { return find(path) != nullptr; }
 
   /// Reads an integer from `low` to `high` into `value`. If the integer is too low, `hint` is appended to the
   /// error message, for example " (samples of 2 s); use at least 4".
   template <class T>
-  void integer(const char* path, T& value, int64_t low, int64_t high, const char* hint = "") const {
+  void read_integer(const char* path, T& value, int64_t low, int64_t high, const char* hint = "") const {
     int64_t number = static_cast<int64_t>(value);
-    whole_number(path, number, low, high, hint);
+    read_int64(path, number, low, high, hint);
     value = static_cast<T>(number);
   }
-  void number(const char* path, double& value, double low, double high) const;
-  void duration(const char* path, Duration& value, Duration low, Duration high) const;
-  void size(const char* path, uint64_t& value, uint64_t low, uint64_t high) const;
-  void boolean(const char* path, bool& value) const;
-  std::optional<std::string> string(const char* path) const;
-  void strings(const char* path, std::vector<std::string>& value) const;
+  void read_number(const char* path, double& value, double low, double high) const;
+  void read_duration(const char* path, Duration& value, Duration low, Duration high) const;
+  void read_byte_size(const char* path, uint64_t& value, uint64_t low, uint64_t high) const;
+  void read_boolean(const char* path, bool& value) const;
+  std::optional<std::string> read_string(const char* path) const;
+  void read_string_list(const char* path, std::vector<std::string>& value) const;
   void require(const char* path) const;
 
   /// Throws ErrorKind::input about the key `path`. The message has the key's line number if the key is in the
   /// file.
   template <class... Args>
-  [[noreturn]] void refuse(const char* path, fmt::format_string<Args...> text, Args&&... args) const {
+  [[noreturn]] void fail_at_key(const char* path, fmt::format_string<Args...> text, Args&&... args) const {
     const toml::node* node = find(path);
     fail_at(node ? node->source() : toml::source_region{}, path, text, std::forward<Args>(args)...);
   }
@@ -69,21 +69,22 @@ class TomlReader {
  private:
   const toml::node* find(const char* path) const { return root_.at_path(path).node(); }
   /// Returns a location for messages, such as "lab/x.toml:7: disk.slots".
-  std::string place(const toml::source_region& at, std::string_view key) const;
+  std::string format_location(const toml::source_region& at, std::string_view key) const;
   template <class... Args>
   [[noreturn]] void fail_at(const toml::source_region& at, std::string_view key,
                             fmt::format_string<Args...> text, Args&&... args) const {
-    fail(ErrorKind::input, "{}: {}", place(at, key), fmt::format(text, std::forward<Args>(args)...));
+    fail(ErrorKind::input, "{}: {}", format_location(at, key),
+         fmt::format(text, std::forward<Args>(args)...));
   }
-  void whole_number(const char* path, int64_t& value, int64_t low, int64_t high, const char* hint) const;
+  void read_int64(const char* path, int64_t& value, int64_t low, int64_t high, const char* hint) const;
   std::string string_with_unit(const toml::node& node, const char* path, const char* remedy) const;
-  std::string known_names() const;
-  const TomlSection* section(std::string_view name) const;
+  std::string known_names_text() const;
+  const TomlSection* find_section(std::string_view name) const;
 
   toml::table root_;
   std::string file_;
   std::vector<TomlSection> sections_;
-  std::string example_;
+  std::string example_file_;
 };
 
 }  // namespace o2lab

@@ -27,7 +27,7 @@ std::string from_utf16(std::string in) {
 
 }  // namespace
 
-std::string unix_text(std::string_view saved) {
+std::string normalize_user_text(std::string_view saved) {
   std::string converted;
   if (saved.starts_with("\xFF\xFE") || saved.starts_with("\xFE\xFF")) {
     converted = from_utf16(std::string(saved));
@@ -43,8 +43,8 @@ std::string unix_text(std::string_view saved) {
   return out;
 }
 
-std::string read_text(const fs::path& file) try {
-  return unix_text(read_file(file));
+std::string read_user_text_file(const fs::path& file) try {
+  return normalize_user_text(read_file(file));
 } catch (const Error& unreadable) {
   throw Error(ErrorKind::input, unreadable.what());
 }

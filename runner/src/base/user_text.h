@@ -11,10 +11,10 @@ namespace o2lab {
 
 /// Converts text to UTF-8 with LF line ends. Drops a byte order mark, converts UTF-16 that starts with one,
 /// and drops CRs at the end of lines. All other bytes are kept.
-std::string unix_text(std::string_view saved);
+std::string normalize_user_text(std::string_view saved);
 
 /// Reads a file that the user has supplied and applies normalize_user_text(). Throws ErrorKind::input if the
 /// file cannot be read.
-std::string read_text(const fs::path& file);
+std::string read_user_text_file(const fs::path& file);
 
 }  // namespace o2lab

@@ -14,7 +14,7 @@ bool allowed_in_xml(uint32_t code) {
 
 }  // namespace
 
-Utf8Char first_char(std::string_view text) {
+Utf8Char decode_first_utf8_char(std::string_view text) {
   const auto byte = [&](size_t i) { return static_cast<uint8_t>(text[i]); };
   const uint8_t first = byte(0);
   if (first < 0x80) return {first, 1};
@@ -30,22 +30,22 @@ Utf8Char first_char(std::string_view text) {
   return {code, length};
 }
 
-std::string valid_utf8(std::string_view text) {
+std::string to_valid_utf8(std::string_view text) {
   std::string out;
   out.reserve(text.size());
   while (!text.empty()) {
-    const size_t length = first_char(text).length;
+    const size_t length = decode_first_utf8_char(text).length;
     out += length == 0 ? kReplacementChar : text.substr(0, length);
     text.remove_prefix(std::max<size_t>(length, 1));
   }
   return out;
 }
 
-std::string xml_chars(std::string_view text) {
+std::string to_valid_xml_text(std::string_view text) {
   std::string out;
   out.reserve(text.size());
   while (!text.empty()) {
-    const Utf8Char c = first_char(text);
+    const Utf8Char c = decode_first_utf8_char(text);
     if (c.length == 0) {
       out += kReplacementChar;
     } else if (allowed_in_xml(c.code)) {
@@ -56,8 +56,8 @@ std::string xml_chars(std::string_view text) {
   return out;
 }
 
-std::string one_line(std::string_view text, size_t limit) {
-  std::string out = xml_chars(text);
+std::string to_truncated_line(std::string_view text, size_t limit) {
+  std::string out = to_valid_xml_text(text);
   std::replace(out.begin(), out.end(), '\n', ' ');
   std::replace(out.begin(), out.end(), '\t', ' ');
   while (!out.empty() && out.back() == ' ') out.pop_back();

@@ -15,18 +15,18 @@ struct Utf8Char {
 };
 /// Decodes the first character of `text`, which must not be empty. Rejects overlong forms and surrogates (RFC
 /// 3629).
-Utf8Char first_char(std::string_view text);
+Utf8Char decode_first_utf8_char(std::string_view text);
 
 /// U+FFFD, which replaces each byte that is not UTF-8.
 inline constexpr std::string_view kReplacementChar = "\xEF\xBF\xBD";
-std::string valid_utf8(std::string_view text);
+std::string to_valid_utf8(std::string_view text);
 
 /// Keeps only the characters that XML 1.0 allows (its production Char). Invalid UTF-8 becomes U+FFFD. Control
 /// characters other than tab and newline are dropped, as are U+FFFE and U+FFFF.
-std::string xml_chars(std::string_view text);
+std::string to_valid_xml_text(std::string_view text);
 
 /// Replaces newlines and tabs with spaces, and truncates the text to `limit` bytes, ending in "...".
-std::string one_line(std::string_view text, size_t limit = 200);
+std::string to_truncated_line(std::string_view text, size_t limit = 200);
 
 /// Converts nlohmann's JSON to text. Use it instead of dump(), which throws on invalid UTF-8 by default.
 template <class Json>

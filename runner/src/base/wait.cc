@@ -12,7 +12,7 @@ namespace o2lab {
 void WaitHub::notify() {
   {
     const std::lock_guard lock(mutex_);
-    ++generation_;
+    ++notify_count_;
   }
   changed_.notify_all();
 }
@@ -20,30 +20,30 @@ void WaitHub::notify() {
 WaitHub::Guard::~Guard() {
   if (hub_ == nullptr) return;
   const std::lock_guard lock(hub_->mutex_);
-  hub_->interrupts_.erase(at_);
+  hub_->interrupt_callbacks_.erase(at_);
 }
 
 WaitHub::Guard WaitHub::add_interrupt(Interrupt interrupt) {
   const std::lock_guard lock(mutex_);
-  return Guard(this, interrupts_.insert(interrupts_.end(), std::move(interrupt)));
+  return Guard(this, interrupt_callbacks_.insert(interrupt_callbacks_.end(), std::move(interrupt)));
 }
 
 void WaitHub::check() {
   std::vector<Interrupt> installed;
   {
     const std::lock_guard lock(mutex_);
-    installed.assign(interrupts_.begin(), interrupts_.end());
+    installed.assign(interrupt_callbacks_.begin(), interrupt_callbacks_.end());
   }
   for (const Interrupt& interrupt : installed)
     if (std::optional<Error> error = interrupt()) throw *error;
 }
 
-void WaitHub::on_letting_go(std::function<void()> callback) {
+void WaitHub::on_before_release(std::function<void()> callback) {
   const std::lock_guard lock(mutex_);
   before_release_ = std::move(callback);
 }
 
-void WaitHub::letting_go() {
+void WaitHub::before_release() {
   std::function<void()> callback;
   {
     const std::lock_guard lock(mutex_);
@@ -54,8 +54,8 @@ void WaitHub::letting_go() {
 
 std::string WaitHub::longest_wait() const {
   const std::lock_guard lock(mutex_);
-  if (pending_.empty()) return {};
-  const Pending& one = pending_.front();
+  if (active_waits_.empty()) return {};
+  const Pending& one = active_waits_.front();
   return fmt::format("{} for {}{}{}", human(Clock::now() - one.since), one.what, one.last.empty() ? "" : ": ",
                      one.last);
 }
@@ -64,16 +64,16 @@ void WaitHub::wait(const std::string& what, Deadline deadline, const Predicate& 
                    Ask ask) {
   const TimePoint start = Clock::now();
   std::optional<IdleScope> idle;
-  if (!deadline.is_of_host()) idle.emplace();
+  if (!deadline.is_in_host_time()) idle.emplace();
   // This guard keeps the wait listed in active_waits_ until the function returns or throws.
   struct PendingGuard {
     PendingGuard(WaitHub& hub, Pending pending) : owner(hub) {
       const std::lock_guard lock(owner.mutex_);
-      at = owner.pending_.insert(owner.pending_.end(), std::move(pending));
+      at = owner.active_waits_.insert(owner.active_waits_.end(), std::move(pending));
     }
     ~PendingGuard() {
       const std::lock_guard lock(owner.mutex_);
-      owner.pending_.erase(at);
+      owner.active_waits_.erase(at);
     }
     void set_last_seen(const std::string& last) const {
       const std::lock_guard lock(owner.mutex_);
@@ -87,10 +87,10 @@ void WaitHub::wait(const std::string& what, Deadline deadline, const Predicate& 
     uint64_t before = 0;
     {
       const std::lock_guard lock(mutex_);
-      before = generation_;
+      before = notify_count_;
     }
     check();
-    const Seen seen = predicate();
+    const PredicateResult seen = predicate();
     if (seen.done) return;
     guard.set_last_seen(seen.last);
     if (deadline.passed())
@@ -102,8 +102,8 @@ void WaitHub::wait(const std::string& what, Deadline deadline, const Predicate& 
     while (Clock::now() < next) {
       {
         std::unique_lock lock(mutex_);
-        wait_until(changed_, lock, next, [&] { return generation_ != before; });
-        before = generation_;
+        wait_until(changed_, lock, next, [&] { return notify_count_ != before; });
+        before = notify_count_;
       }
       if (ask == Ask::on_notice) break;
       check();

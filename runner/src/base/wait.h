@@ -16,11 +16,11 @@ namespace o2lab {
 
 /// Result of a predicate: whether it holds, and the state to report as "last seen: …" when the wait times
 /// out.
-struct Seen {
+struct PredicateResult {
   bool done = false;
   std::string last;
 };
-// ALIAS using Seen = PredicateResult;  ///< earlier name
+using Seen = PredicateResult;  ///< earlier name
 
 /// Announces changes and waits for them. One per lab; thread-safe.
 ///
@@ -31,7 +31,7 @@ class WaitHub {
  public:
   /// Called in every iteration of every wait; if it returns an error, the wait throws it.
   using Interrupt = std::function<std::optional<Error>()>;
-  using Predicate = std::function<Seen()>;
+  using Predicate = std::function<PredicateResult()>;
 
   /// Makes all waits in the mode Ask::on_notice evaluate their predicates again.
   void notify();
@@ -72,13 +72,13 @@ class WaitHub {
   std::string longest_wait() const;
 
   /// Sets the function to call just before a case releases a fault, a lock or a writer; see before_release().
-  void on_letting_go(std::function<void()> callback);
+  void on_before_release(std::function<void()> callback);
   /// Call this just before a case removes a fault, releases a lock or stops a writing process. It runs the
   /// callback of on_before_release(), which can inspect the lab while the fault, lock or writer is still in
   /// place.
-  void letting_go();
-  // ALIAS void on_letting_go(std::function<void()> f) { on_before_release(std::move(f)); }  ///< earlier name
-  // ALIAS void letting_go() { before_release(); }  ///< name in earlier releases
+  void before_release();
+  void on_letting_go(std::function<void()> f) { on_before_release(std::move(f)); }  ///< earlier name
+  void letting_go() { before_release(); }  ///< name in earlier releases
 
  private:
   struct Pending {
@@ -87,10 +87,10 @@ class WaitHub {
     std::string last;
   };
   mutable std::mutex mutex_;
-  std::list<Pending> pending_;  ///< the waits in progress, oldest first
+  std::list<Pending> active_waits_;  ///< the waits in progress, oldest first
   std::condition_variable changed_;
-  uint64_t generation_ = 0;
-  std::list<Interrupt> interrupts_;
+  uint64_t notify_count_ = 0;
+  std::list<Interrupt> interrupt_callbacks_;
   std::function<void()> before_release_;
 };
 

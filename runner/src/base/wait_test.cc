@@ -21,7 +21,7 @@ TEST(WaitHub, EndsAsSoonAsItIsNotified) {
   hub.wait(
       "the flag", Deadline::in(10s),
       [&] {
-        return Seen{done.load(), "unset"};
+        return PredicateResult{done.load(), "unset"};
       },
       10s);
   other.join();
@@ -34,7 +34,7 @@ TEST(WaitHub, TimeoutNamesTheConditionAndTheLastState) {
     hub.wait(
         "node 2 to leave", Deadline::in(20ms),
         [] {
-          return Seen{false, "members 1 2 3"};
+          return PredicateResult{false, "members 1 2 3"};
         },
         5ms);
     FAIL() << "did not time out";
@@ -57,7 +57,7 @@ TEST(WaitHub, AnInterruptEndsTheWaitAtOnce) {
     hub.notify();
   });
   EXPECT_THROW(hub.wait(
-                   "anything", Deadline::in(10s), [] { return Seen{}; }, 10s),
+                   "anything", Deadline::in(10s), [] { return PredicateResult{}; }, 10s),
                Error);
   other.join();
 }
@@ -68,7 +68,7 @@ TEST(WaitHub, DestroyingTheGuardRemovesTheInterrupt) {
     const auto guard =
         hub.add_interrupt([]() -> std::optional<Error> { return Error(ErrorKind::infra, "no"); });
   }
-  hub.wait("nothing", Deadline::in(1s), [] { return Seen{true, ""}; });
+  hub.wait("nothing", Deadline::in(1s), [] { return PredicateResult{true, ""}; });
 }
 
 TEST(WaitHub, PolledPredicateIgnoresNotifications) {
@@ -82,7 +82,7 @@ TEST(WaitHub, PolledPredicateIgnoresNotifications) {
                    "nothing", Deadline::in(100ms),
                    [&] {
                      ++calls_made;
-                     return Seen{};
+                     return PredicateResult{};
                    },
                    30ms, WaitHub::Ask::polled),
                Error);
@@ -96,7 +96,7 @@ TEST(WaitHub, PollIntervalGrowsWithTheWait) {
   int calls_made = 0;
   const auto never = [&] {
     ++calls_made;
-    return Seen{};
+    return PredicateResult{};
   };
   EXPECT_THROW(hub.wait("nothing", Deadline::in(500ms), never, 1ms, WaitHub::Ask::polled), Error);
   EXPECT_LE(calls_made, 220);  // 50 in 50 ms, then 2 % apart
@@ -110,7 +110,7 @@ TEST(WaitHub, DescribesTheLongestWait) {
       "node1 to boot", Deadline::in(10s),
       [&] {
         message = hub.longest_wait();
-        return Seen{message.find("it is early") != std::string::npos, "it is early"};
+        return PredicateResult{message.find("it is early") != std::string::npos, "it is early"};
       },
       1ms);
   EXPECT_THAT(message, testing::MatchesRegex(".* for node1 to boot: it is early"));

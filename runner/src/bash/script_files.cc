@@ -20,7 +20,7 @@ namespace o2lab {
 namespace {
 
 constexpr size_t kMaxFilesPerDirectory = 1000;
-constexpr uintmax_t kMaxBytesBesideScript = 64 << 20;
+constexpr uintmax_t kMaxTotalCopiedFileBytes = 64 << 20;
 
 std::string without_quotes(std::string word) {
   std::erase_if(word, [](char c) { return c == '"' || c == '\'' || c == '\\'; });
@@ -29,7 +29,7 @@ std::string without_quotes(std::string word) {
 
 /// Returns the length of the expansion (`$NAME`, `${…}`, `$(…)` or backquotes) at the start of `word`, or 0
 /// if the word does not start with an expansion.
-size_t expansion_length(std::string_view word) {
+size_t leading_shell_expansion_length(std::string_view word) {
   if (word.starts_with('`')) return word.find('`', 1) + 1;
   if (word.size() < 2 || word[0] != '$') return 0;
   size_t end = 1;
@@ -48,7 +48,7 @@ size_t expansion_length(std::string_view word) {
 
 /// Returns how many of the leading words of a command may name a file that is read on the host. The words
 /// from a node name on belong to a command that runs on a node.
-size_t input_word_count(const ScriptCommand& command) {
+size_t count_words_that_may_name_host_files(const ScriptCommand& command) {
   static const std::set<std::string> non_reading_commands{"echo", "printf", "rm", "rmdir", "mkdir", "touch"};
   static const Pattern node("node(s|[0-9]+)");
   const std::vector<std::string>& words = command.words;
@@ -56,15 +56,15 @@ size_t input_word_count(const ScriptCommand& command) {
   // wait_until.
   const auto end = std::ranges::find_if(words, [&](const std::string& word) {
     return (word == command.name && non_reading_commands.contains(word)) ||
-           (word.size() <= 6 && node.whole(word));
+           (word.size() <= 6 && node.match_whole(word));
   });
   const bool has_target = end == words.end() && (command.name == "copy" || command.name == "cp");
   return static_cast<size_t>(end - words.begin()) - (has_target ? 1 : 0);
 }
 
-class FileFinder {
+class ScriptDependencyFinder {
  public:
-  explicit FileFinder(const fs::path& script) : script_(script), dir_(script.parent_path()) {}
+  explicit ScriptDependencyFinder(const fs::path& script) : script_(script), dir_(script.parent_path()) {}
 
   /// Scans the text of a script or of a sourced file. `folder` is that file's directory, relative to the
   /// script.
@@ -77,9 +77,9 @@ class FileFinder {
         track_directory_variables(command, pipeline, folder);
     for (const ScriptPipeline& pipeline : syntax.pipelines)
       for (const ScriptCommand& command : pipeline.stages)
-        for (size_t i = 0, count = input_word_count(command); i < count; ++i)
+        for (size_t i = 0, count = count_words_that_may_name_host_files(command); i < count; ++i)
           scan_word(command.words[i], command.name, folder);
-    for (const std::string& word : syntax.other_words) scan_word(word, "<", folder);
+    for (const std::string& word : syntax.for_list_and_redirection_words) scan_word(word, "<", folder);
   }
 
   std::vector<ScriptFile> files() const {
@@ -101,7 +101,7 @@ class FileFinder {
 
   /// Returns the path relative to the script, if the word starts with the script's directory.
   std::optional<fs::path> resolve(const std::string& word, const fs::path& folder) const {
-    const std::string expansion = word.substr(0, expansion_length(word)),
+    const std::string expansion = word.substr(0, leading_shell_expansion_length(word)),
                       rest = word.substr(expansion.size());
     if (expansion.empty() || (!rest.empty() && rest.front() != '/')) return {};
     if (starts_with_reused_variable(word)) return {};
@@ -121,7 +121,7 @@ class FileFinder {
       if (!is_assignment(word)) continue;
       const std::string name = word.substr(0, word.find('=')), value = word.substr(name.size() + 1);
       const std::optional<fs::path> path = resolve(value, folder);
-      const bool is_one_expansion = expansion_length(value) == value.size();
+      const bool is_one_expansion = leading_shell_expansion_length(value) == value.size();
       // An assignment such as `dir=$(realpath "$dir")` is skipped, because the variable still names the same
       // directory.
       if (value.empty() || (!path && is_one_expansion && contains(value, "$" + name))) continue;
@@ -134,7 +134,7 @@ class FileFinder {
   }
 
   bool starts_with_reused_variable(const std::string& word) const {
-    const auto values = values_.find(word.substr(0, expansion_length(word)));
+    const auto values = values_.find(word.substr(0, leading_shell_expansion_length(word)));
     return values != values_.end() && values->second.size() > 1 && folders_.contains(values->first);
   }
 
@@ -247,19 +247,19 @@ class FileFinder {
   void add_file(const fs::path& path, bool sourced) {
     if (path == script_.filename()) return;
     ScriptFile& file = files_[path];
-    if (file.name.empty() || !file.missing.empty()) {
+    if (file.name.empty() || !file.skip_reason.empty()) {
       std::error_code ignored;
       const uintmax_t size = fs::file_size(dir_ / path, ignored);
       file.name = path;
-      file.missing = resolves_outside(path)
-                         ? "this is a symbolic link to a file outside the script's directory"
-                     : size > kMaxBytesBesideScript - bytes_
-                         ? "the files that the script uses exceed the limit of 64 MiB in total"
-                         : "";
-      if (file.missing.empty()) bytes_ += size;
+      file.skip_reason = resolves_outside(path)
+                             ? "this is a symbolic link to a file outside the script's directory"
+                         : size > kMaxTotalCopiedFileBytes - bytes_
+                             ? "the files that the script uses exceed the limit of 64 MiB in total"
+                             : "";
+      if (file.skip_reason.empty()) bytes_ += size;
     }
     if (sourced && !std::exchange(file.sourced, true))
-      scan(unix_text(read_file_or_empty(dir_ / path)), "." / path.parent_path());
+      scan(normalize_user_text(read_file_or_empty(dir_ / path)), "." / path.parent_path());
   }
 
   const fs::path script_, dir_;
@@ -275,8 +275,8 @@ class FileFinder {
 
 }  // namespace
 
-std::vector<ScriptFile> files_beside(const fs::path& script, std::string_view text) {
-  FileFinder finder(fs::absolute(script));
+std::vector<ScriptFile> files_used_by_script(const fs::path& script, std::string_view text) {
+  ScriptDependencyFinder finder(fs::absolute(script));
   finder.scan(text, ".");
   return finder.files();
 }

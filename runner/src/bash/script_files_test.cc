@@ -48,8 +48,8 @@ TEST(ScriptFiles, FindsFilesNamedRelativeToTheScriptDirectory) {
            {"# $(dirname \"$0\")/h\nnode1 cat /h $other/h; sync", ""},
        }) {
     std::string found;
-    for (const ScriptFile& file : files_beside(dir.path() / "a.sh", text))
-      found += file.name + (file.missing.empty() ? ";" : "!;");
+    for (const ScriptFile& file : files_used_by_script(dir.path() / "a.sh", text))
+      found += file.name + (file.skip_reason.empty() ? ";" : "!;");
     EXPECT_EQ(found, wanted) << text;
   }
 }

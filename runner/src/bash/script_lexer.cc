@@ -10,7 +10,7 @@ namespace o2lab {
 
 namespace {
 
-constexpr std::string_view kWordEnds = " \t\n;&|()<>";
+constexpr std::string_view kWordDelimiters = " \t\n;&|()<>";
 constexpr int kMaxQuoteDepth = 200;  ///< limits recursion, to prevent a stack overflow
 
 }  // namespace
@@ -25,36 +25,36 @@ int ScriptLexer::line_of(size_t position) const {
   return static_cast<int>(std::ranges::upper_bound(line_starts_, position) - line_starts_.begin());
 }
 
-std::string ScriptLexer::text_from(size_t start) const {
-  return start < token_end_ ? std::string(text_.substr(start, token_end_ - start)) : std::string();
+std::string ScriptLexer::consumed_text_since(size_t start) const {
+  return start < last_token_end_ ? std::string(text_.substr(start, last_token_end_ - start)) : std::string();
 }
 
 void ScriptLexer::advance(size_t count) {
-  token_end_ = at_ = std::min(at_ + count, text_.size());
+  last_token_end_ = position_ = std::min(position_ + count, text_.size());
 }
 
 void ScriptLexer::skip_blanks() {
   while (peek() == ' ' || peek() == '\t' || (peek() == '\\' && peek(1) == '\n'))
-    at_ += peek() == '\\' ? 2 : 1;
+    position_ += peek() == '\\' ? 2 : 1;
   if (peek() != '#') return;
-  const size_t end = std::min(text_.find('\n', at_), text_.size());
-  const int line = line_of(at_);
-  if (text_.find_first_not_of(" \t", line_starts_[static_cast<size_t>(line - 1)]) == at_)
-    comments_[line] = trimmed(text_.substr(at_, end - at_));
-  at_ = end;
+  const size_t end = std::min(text_.find('\n', position_), text_.size());
+  const int line = line_of(position_);
+  if (text_.find_first_not_of(" \t", line_starts_[static_cast<size_t>(line - 1)]) == position_)
+    comments_[line] = trimmed(text_.substr(position_, end - position_));
+  position_ = end;
 }
 
-void ScriptLexer::skip_lines() {
+void ScriptLexer::skip_blank_and_comment_lines() {
   while (next_is("\n")) {
-    ++at_;
-    const size_t token_end = token_end_;
+    ++position_;
+    const size_t token_end = last_token_end_;
     for (const HereDocument& document : std::exchange(here_documents_, {})) skip_here_document(document);
-    token_end_ = token_end;
+    last_token_end_ = token_end;
   }
 }
 
 void ScriptLexer::skip_here_document(const HereDocument& document) {
-  size_t line = at_, next = at_;
+  size_t line = position_, next = position_;
   for (; line < text_.size(); line = next) {
     const size_t end = std::min(text_.find('\n', line), text_.size());
     next = std::min(end + 1, text_.size());
@@ -62,25 +62,25 @@ void ScriptLexer::skip_here_document(const HereDocument& document) {
     if (text_.substr(start, end - start) == document.delimiter) break;
   }
   if (document.expands)
-    scan_bounded(line, [this] {
-      while (!at_end()) scan_in_quotes();
+    scan_with_end_limit(line, [this] {
+      while (!at_end()) scan_double_quoted_character();
     });
-  at_ = next;
+  position_ = next;
 }
 
-void ScriptLexer::scan_bounded(size_t end, const std::function<void()>& scan) {
+void ScriptLexer::scan_with_end_limit(size_t end, const std::function<void()>& scan) {
   const std::string_view whole = std::exchange(text_, text_.substr(0, end));
   scan();
-  at_ = text_.size();
+  position_ = text_.size();
   text_ = whole;
 }
 
 bool ScriptLexer::next_is(std::string_view characters) {
   skip_blanks();
-  return text_.substr(at_).starts_with(characters);
+  return text_.substr(position_).starts_with(characters);
 }
 
-bool ScriptLexer::take(std::string_view characters) {
+bool ScriptLexer::consume_if_next(std::string_view characters) {
   if (!next_is(characters)) return false;
   advance(characters.size());
   return true;
@@ -88,11 +88,11 @@ bool ScriptLexer::take(std::string_view characters) {
 
 std::string_view ScriptLexer::next_keyword() {
   skip_blanks();
-  return text_.substr(at_, text_.find_first_of(kWordEnds, at_) - at_);
+  return text_.substr(position_, text_.find_first_of(kWordDelimiters, position_) - position_);
 }
 
 bool ScriptLexer::take_keyword(std::string_view keyword) {
-  return next_keyword() == keyword && take(keyword);
+  return next_keyword() == keyword && consume_if_next(keyword);
 }
 
 void ScriptLexer::skip_quote(bool has_escapes) {
@@ -105,27 +105,27 @@ void ScriptLexer::skip_quote(bool has_escapes) {
 /// Consumes the rest of a bracketed construct, up to the matching `close` character. Each `open` character
 /// starts a nested construct.
 void ScriptLexer::scan_until(char close, char open) {
-  if (++depth_ > kMaxQuoteDepth) at_ = text_.size();
+  if (++nesting_depth_ > kMaxQuoteDepth) position_ = text_.size();
   for (int open_count = 1; !at_end();) {
     if (peek() == open) ++open_count;
     if (peek() == close && --open_count == 0) break;
     if (close == '"')
-      scan_in_quotes();
+      scan_double_quoted_character();
     else
       scan_character();
   }
   advance(1);
-  --depth_;
+  --nesting_depth_;
 }
 
 /// Consumes one character or one expansion, by the rules that bash applies between double quotes.
-void ScriptLexer::scan_in_quotes() {
+void ScriptLexer::scan_double_quoted_character() {
   if (peek() == '`') {
-    const size_t start = at_ + 1;
+    const size_t start = position_ + 1;
     skip_quote(true);
-    const size_t end = std::max(start, at_ - 1);
-    at_ = start;
-    scan_bounded(end, parse_substitution_);
+    const size_t end = std::max(start, position_ - 1);
+    position_ = start;
+    scan_with_end_limit(end, parse_substitution_);
     advance(1);
   } else if (peek() == '$' && peek(1) == '(' && peek(2) == '(') {
     advance(2);
@@ -133,7 +133,7 @@ void ScriptLexer::scan_in_quotes() {
   } else if (peek() == '$' && peek(1) == '(') {
     advance(2);
     parse_substitution_();
-    take(")");
+    consume_if_next(")");
   } else if (peek() == '$' && peek(1) == '{') {
     advance(2);
     scan_until('}');
@@ -153,47 +153,47 @@ void ScriptLexer::scan_character() {
     advance(1);
     scan_until('"');
   } else {
-    scan_in_quotes();
+    scan_double_quoted_character();
   }
 }
 
 std::string ScriptLexer::take_word() {
   skip_blanks();
-  const size_t start = at_;
+  const size_t start = position_;
   while (!at_end()) {
-    const char before = at_ > start ? text_[at_ - 1] : ' ';
+    const char before = position_ > start ? text_[position_ - 1] : ' ';
     if ((peek() == '<' || peek() == '>') && peek(1) == '(') {
       advance(2);
       parse_substitution_();
-      take(")");
+      consume_if_next(")");
     } else if (peek() == '(' && before == '=') {  // an array, which may contain comments
       advance(1);
-      for (skip_lines(); !at_end() && !take(")"); skip_lines()) do
-          scan_character();
-        while (!at_end() && kWordEnds.find(peek()) == std::string_view::npos);
+      for (skip_blank_and_comment_lines(); !at_end() && !consume_if_next(")"); skip_blank_and_comment_lines())
+        do scan_character();
+        while (!at_end() && kWordDelimiters.find(peek()) == std::string_view::npos);
     } else if (peek() == '(' && std::string_view("@!*+?").find(before) != std::string_view::npos) {
       advance(1);
       scan_until(')', '(');
-    } else if (kWordEnds.find(peek()) != std::string_view::npos) {
+    } else if (kWordDelimiters.find(peek()) != std::string_view::npos) {
       break;
     } else {
       scan_character();
     }
   }
-  return std::string(text_.substr(start, at_ - start));
+  return std::string(text_.substr(start, position_ - start));
 }
 
 std::string ScriptLexer::take_redirection(std::string& target) {
   skip_blanks();
-  const size_t start = at_;
-  const size_t sign = std::min(text_.find_first_not_of("0123456789", at_), text_.size());
+  const size_t start = position_;
+  const size_t sign = std::min(text_.find_first_not_of("0123456789", position_), text_.size());
   const std::string_view rest = text_.substr(sign);
   if (rest.starts_with("<(") || rest.starts_with(">(")) return {};
   for (const std::string_view known :
        {"<<<", "<<-", "&>>", "<<", ">>", "<&", ">&", "<>", ">|", "&>", "<", ">"}) {
     if (!rest.starts_with(known)) continue;
     advance(sign - start + known.size());
-    std::string redirection = text_from(start);
+    std::string redirection = consumed_text_since(start);
     target = take_word();
     if (known == "<<" || known == "<<-") {
       std::string delimiter = target;
@@ -206,7 +206,7 @@ std::string ScriptLexer::take_redirection(std::string& target) {
   return {};
 }
 
-bool ScriptLexer::take_test() {
+bool ScriptLexer::consume_test_expression() {
   if (next_is("((")) {
     advance(1);
     scan_until(')', '(');
@@ -214,7 +214,8 @@ bool ScriptLexer::take_test() {
   }
   if (!take_keyword("[[")) return false;
   const auto at_close = [this] {
-    return peek() == ']' && peek(1) == ']' && kWordEnds.find(text_[at_ - 1]) != std::string_view::npos;
+    return peek() == ']' && peek(1) == ']' &&
+           kWordDelimiters.find(text_[position_ - 1]) != std::string_view::npos;
   };
   while (!at_end() && !at_close()) scan_character();
   advance(2);

@@ -17,25 +17,25 @@ class ScriptLexer {
   /// commands inside, up to the closing character.
   ScriptLexer(std::string_view text, std::function<void()> parse_substitution);
 
-  size_t position() const { return at_; }
-  bool at_end() const { return at_ >= text_.size(); }
+  size_t position() const { return position_; }
+  bool at_end() const { return position_ >= text_.size(); }
   /// Returns the line number (counted from 1) of the character offset `position`.
   int line_of(size_t position) const;
   /// Returns the offset just after the most recently consumed word or operator.
-  size_t token_end() const { return token_end_; }
+  size_t last_token_end() const { return last_token_end_; }
   /// Returns the script text from offset `start` to the end of the most recently consumed word or operator.
-  std::string text_from(size_t start) const;
+  std::string consumed_text_since(size_t start) const;
   /// The comments that have a line to themselves, by line number.
   const std::map<int, std::string>& comments() const { return comments_; }
 
   /// Skips blanks and a comment, but not the end of the line.
   void skip_blanks();
   /// Skips blanks, comments and newlines, and the here-documents that follow the newlines.
-  void skip_lines();
+  void skip_blank_and_comment_lines();
   /// The following functions first skip blanks, and then compare the input with their argument. If the input
   /// does not match, only the blanks are consumed.
   bool next_is(std::string_view characters);
-  bool take(std::string_view characters);
+  bool consume_if_next(std::string_view characters);
   std::string_view next_keyword();
   bool take_keyword(std::string_view keyword);
   /// Consumes the next word and returns it with its quotes. Returns an empty string if an operator comes
@@ -45,7 +45,7 @@ class ScriptLexer {
   /// Returns an empty string if no redirection comes next.
   std::string take_redirection(std::string& target);
   /// Consumes `((…))` or `[[ … ]]`.
-  bool take_test();
+  bool consume_test_expression();
   /// Consumes one character, to get past a syntax error.
   void skip_character() { advance(1); }
 
@@ -54,21 +54,23 @@ class ScriptLexer {
     std::string delimiter;
     bool strips_tabs, expands;
   };
-  char peek(size_t ahead = 0) const { return at_ + ahead < text_.size() ? text_[at_ + ahead] : '\0'; }
+  char peek(size_t ahead = 0) const {
+    return position_ + ahead < text_.size() ? text_[position_ + ahead] : '\0';
+  }
   void advance(size_t count);
   void scan_character();
-  void scan_in_quotes();
+  void scan_double_quoted_character();
   void scan_until(char close, char open = '\0');
   void skip_quote(bool has_escapes);
   void skip_here_document(const HereDocument& document);
   /// Calls `scan` while the lexer treats the offset `end` as the end of the script.
-  void scan_bounded(size_t end, const std::function<void()>& scan);
+  void scan_with_end_limit(size_t end, const std::function<void()>& scan);
 
   std::string_view text_;
   const std::function<void()> parse_substitution_;
   std::vector<size_t> line_starts_{0};
-  size_t at_ = 0, token_end_ = 0;
-  int depth_ = 0;
+  size_t position_ = 0, last_token_end_ = 0;
+  int nesting_depth_ = 0;
   std::vector<HereDocument> here_documents_;
   std::map<int, std::string> comments_;
 };

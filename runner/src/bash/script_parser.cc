@@ -14,7 +14,7 @@ namespace o2lab {
 namespace {
 
 /// True if the text expands `$?` or PIPESTATUS outside single quotes.
-bool expands_status(std::string_view text) {
+bool references_exit_status(std::string_view text) {
   char quote = 0;
   for (; !text.empty(); text.remove_prefix(1)) {
     const char c = text.front();
@@ -34,15 +34,15 @@ class ScriptParser {
   explicit ScriptParser(std::string_view text) : text_(text), lexer_(text, [this] { substitution(); }) {}
 
   ScriptSyntax parse() {
-    lexer_.skip_lines();
+    lexer_.skip_blank_and_comment_lines();
     if (!lexer_.at_end()) out_.first_command_line = lexer_.line_of(lexer_.position());
     // The status of the last command is the status of the script.
     for (list(); !lexer_.at_end(); list()) lexer_.skip_character();
     out_.comments = lexer_.comments();
-    for (const Read& read : reads_) out_.non_loop_read_lines.insert(read.line);
+    for (const Read& read : reads_) out_.lines_with_read_outside_loop.insert(read.line);
     for (const Read& read : reads_)
       if (read.uses_stdin && (read.loop_depth > 0 || loop_conditions_.contains(read.function)))
-        out_.non_loop_read_lines.erase(read.line);
+        out_.lines_with_read_outside_loop.erase(read.line);
     return std::move(out_);
   }
 
@@ -74,9 +74,11 @@ class ScriptParser {
       // `[ $i = 2 ] && continue` is the short form of `if`.
       const std::string& name = pipeline.stages.back().name;
       const bool is_test = name == "[" || name == "[[" || name == "test" || name == "((";
-      if (!is_test || !status.guards_jump) pipeline.unchecked_and = status.and_list;
-      const bool is_first = out_.ignored_negation == 0 || pipeline.first_line < out_.ignored_negation;
-      if (pipeline.negated && !status.and_list && is_first) out_.ignored_negation = pipeline.first_line;
+      if (!is_test || !status.guards_jump) pipeline.unchecked_and_list = status.and_list;
+      const bool is_first = out_.first_ineffective_negation_line == 0 ||
+                            pipeline.first_line < out_.first_ineffective_negation_line;
+      if (pipeline.negated && !status.and_list && is_first)
+        out_.first_ineffective_negation_line = pipeline.first_line;
     }
   }
 
@@ -103,18 +105,18 @@ class ScriptParser {
     Statuses last;
     if (depth_ >= kMaxDepth) return last;
     ++depth_;
-    for (lexer_.skip_lines(); !at_list_end(); lexer_.skip_lines()) {
+    for (lexer_.skip_blank_and_comment_lines(); !at_list_end(); lexer_.skip_blank_and_comment_lines()) {
       const size_t start = lexer_.position(), first_command = command_ends_.size();
       const Statuses before = std::exchange(last, and_or());
       const size_t end = first_command < command_ends_.size() ? command_ends_[first_command] : start;
       const std::string_view first = text_.substr(start, std::max(start, end) - start);
-      if (expands_status(first) || first == "return" || first == "exit")
-        for (const Status& status : before) out_.pipelines[status.pipeline].status_is_read = true;
+      if (references_exit_status(first) || first == "return" || first == "exit")
+        for (const Status& status : before) out_.pipelines[status.pipeline].exit_status_is_read = true;
       else
         mark_ignored(before);
-      if (lexer_.take("&"))
+      if (lexer_.consume_if_next("&"))
         mark_job_ignored(std::exchange(last, {}));
-      else if (!at_list_end() && !lexer_.take(";") && lexer_.position() == start)
+      else if (!at_list_end() && !lexer_.consume_if_next(";") && lexer_.position() == start)
         lexer_.skip_character();
     }
     --depth_;
@@ -125,9 +127,9 @@ class ScriptParser {
     const size_t start = lexer_.position();
     Statuses all = pipeline();
     for (;;) {
-      const bool is_and = lexer_.take("&&");
-      if (!is_and && !lexer_.take("||")) return all;
-      lexer_.skip_lines();
+      const bool is_and = lexer_.consume_if_next("&&");
+      if (!is_and && !lexer_.consume_if_next("||")) return all;
+      lexer_.skip_blank_and_comment_lines();
       const Statuses next = pipeline();
       const ScriptPipeline& second = out_.pipelines.back();
       const bool simple =
@@ -160,12 +162,12 @@ class ScriptParser {
       const size_t first_read = reads_.size();
       append(inner, command(out.stages.emplace_back()));
       if (out.stages.size() > 1) redirect_reads(first_read);
-      if (lexer_.next_is("||") || !(lexer_.take("|&") || lexer_.take("|"))) break;
-      lexer_.skip_lines();
+      if (lexer_.next_is("||") || !(lexer_.consume_if_next("|&") || lexer_.consume_if_next("|"))) break;
+      lexer_.skip_blank_and_comment_lines();
     }
     for (Status& status : inner) status.in_subshell = status.in_subshell || out.stages.size() > 1;
     if (out.negated) inner.clear();
-    out.text = lexer_.text_from(start);
+    out.text = lexer_.consumed_text_since(start);
     out.first_line = lexer_.line_of(start);
     out.last_line = lexer_.line_of(start + out.text.size());
     out.in_substitution = in_substitution_;
@@ -178,13 +180,13 @@ class ScriptParser {
     lexer_.skip_blanks();
     const size_t start = lexer_.position(), first_read = reads_.size();
     Statuses statuses;
-    if (lexer_.take_test()) {
+    if (lexer_.consume_test_expression()) {
       out.name = text_.substr(start, 2);
       out.words = {out.name};
       command_ends_.push_back(lexer_.position());
-    } else if (lexer_.take("(")) {
+    } else if (lexer_.consume_if_next("(")) {
       statuses = list();
-      lexer_.take(")");
+      lexer_.consume_if_next(")");
       for (Status& status : statuses) status.in_subshell = true;
     } else if (lexer_.take_keyword("{")) {
       statuses = list();
@@ -200,10 +202,10 @@ class ScriptParser {
       simple_command(out);
     }
     for (std::string sign, target; !(sign = lexer_.take_redirection(target)).empty();) {
-      if (sign.ends_with('<')) out_.other_words.push_back(target);
+      if (sign.ends_with('<')) out_.for_list_and_redirection_words.push_back(target);
       if (sign.starts_with('<') || sign.starts_with("0<")) redirect_reads(first_read);
     }
-    out.text = lexer_.text_from(start);
+    out.text = lexer_.consumed_text_since(start);
     return statuses;
   }
 
@@ -229,15 +231,16 @@ class ScriptParser {
   Statuses case_branches() {
     Statuses out;
     lexer_.take_word();
-    lexer_.skip_lines();
+    lexer_.skip_blank_and_comment_lines();
     lexer_.take_keyword("in");
-    for (lexer_.skip_lines(); !lexer_.take_keyword("esac"); lexer_.skip_lines()) {
-      lexer_.take("(");
+    for (lexer_.skip_blank_and_comment_lines(); !lexer_.take_keyword("esac");
+         lexer_.skip_blank_and_comment_lines()) {
+      lexer_.consume_if_next("(");
       do lexer_.take_word();
-      while (lexer_.take("|"));
-      if (!lexer_.take(")")) break;
+      while (lexer_.consume_if_next("|"));
+      if (!lexer_.consume_if_next(")")) break;
       append(out, list());
-      if (!lexer_.take(";;&") && !lexer_.take(";;")) lexer_.take(";&");
+      if (!lexer_.consume_if_next(";;&") && !lexer_.consume_if_next(";;")) lexer_.consume_if_next(";&");
     }
     return out;
   }
@@ -245,20 +248,20 @@ class ScriptParser {
   void loop(std::string_view keyword) {
     ++loop_depth_;
     if (keyword == "while" || keyword == "until") {
-      lexer_.take(keyword);
+      lexer_.consume_if_next(keyword);
       const size_t first = out_.pipelines.size();
       list();
       for (size_t i = first; i < out_.pipelines.size(); ++i)
         if (const std::string& name = out_.pipelines[i].stages.front().name; !name.empty())
           loop_conditions_.insert(name);
     } else {
-      while (lexer_.next_keyword() != "do" && !lexer_.take_test()) {
+      while (lexer_.next_keyword() != "do" && !lexer_.consume_test_expression()) {
         std::string word = lexer_.take_word();
         if (word.empty()) break;
-        out_.other_words.push_back(std::move(word));
+        out_.for_list_and_redirection_words.push_back(std::move(word));
       }
-      lexer_.take(";");
-      lexer_.skip_lines();
+      lexer_.consume_if_next(";");
+      lexer_.skip_blank_and_comment_lines();
     }
     // The exit statuses in a loop body are treated as ignored, because bash could use only the status of the
     // last iteration.
@@ -276,7 +279,7 @@ class ScriptParser {
       if (const std::string sign = lexer_.take_redirection(target); !sign.empty()) {
         uses_stdin = uses_stdin && !sign.starts_with('<') && !sign.starts_with("0<");
         out.hides_stderr = out.hides_stderr || sign.starts_with("2>") || sign.starts_with("&>");
-        if (sign.ends_with('<')) out_.other_words.push_back(target);
+        if (sign.ends_with('<')) out_.for_list_and_redirection_words.push_back(target);
         continue;
       }
       const size_t first_nested = out_.pipelines.size();
@@ -291,15 +294,15 @@ class ScriptParser {
       uses_stdin = uses_stdin && !(word.starts_with('-') && word.find('u') != std::string::npos);
       out.words.push_back(std::move(word));
     }
-    command_ends_.push_back(lexer_.token_end());
+    command_ends_.push_back(lexer_.last_token_end());
     if (out.name == "read") reads_.push_back({line, uses_stdin, loop_depth_, function_});
   }
 
   /// Parses a function body. The exit status of its last command counts as used, because the function returns
   /// it.
   void function_body(std::string name) {
-    if (lexer_.take("(")) lexer_.take(")");
-    lexer_.skip_lines();
+    if (lexer_.consume_if_next("(")) lexer_.consume_if_next(")");
+    lexer_.skip_blank_and_comment_lines();
     if (depth_ >= kMaxDepth) return;
     ++depth_;
     out_.functions.insert(name);

@@ -20,7 +20,7 @@ std::string without_spaces(std::string_view text) {
 
 /// Returns the first identifier in the text of a command. Bash keeps this identifier unchanged when it
 /// reformats the command for BASH_COMMAND.
-std::string_view leading_name(std::string_view command) {
+std::string_view first_identifier_of_command(std::string_view command) {
   return command.substr(0, std::max<size_t>(1, command.find_first_not_of(kNameCharacters)));
 }
 
@@ -31,7 +31,7 @@ bool is_assignment(std::string_view word) {
   return end != 0 && end != std::string_view::npos && (word[end] == '=' || word.substr(end, 2) == "+=");
 }
 
-std::vector<ScriptSyntax::Match> ScriptSyntax::find(int line, std::string_view command) const {
+std::vector<ScriptSyntax::Match> ScriptSyntax::find_command(int line, std::string_view command) const {
   const std::string wanted = without_spaces(command);
   std::vector<Match> best;
   std::tuple<bool, ptrdiff_t, bool> best_score;
@@ -42,7 +42,9 @@ std::vector<ScriptSyntax::Match> ScriptSyntax::find(int line, std::string_view c
     if (!on_line && !pipeline.in_substitution) continue;
     for (size_t i = 0; i < pipeline.stages.size(); ++i) {
       const ScriptCommand& stage = pipeline.stages[i];
-      if (stage.words.empty() || leading_name(stage.words.front()) != leading_name(command)) continue;
+      if (stage.words.empty() ||
+          first_identifier_of_command(stage.words.front()) != first_identifier_of_command(command))
+        continue;
       const std::string text = without_spaces(stage.text);
       if (!on_line && text != wanted) continue;
       const std::tuple score(on_line, std::ranges::mismatch(text, wanted).in1 - text.begin(), text == wanted);

@@ -34,21 +34,21 @@ struct ScriptPipeline {
   std::vector<ScriptCommand> stages;
   bool negated = false;
   bool in_substitution = false;
-  bool status_is_read = false;  ///< the next command reads `$?`
-  std::optional<AndList> unchecked_and;
+  bool exit_status_is_read = false;  ///< the next command reads `$?`
+  std::optional<AndList> unchecked_and_list;
 };
 
 struct ScriptSyntax {
   /// all pipelines; a nested pipeline precedes the pipeline that contains it
   std::vector<ScriptPipeline> pipelines;
   /// the word lists of `for` loops, and the file names of input redirections
-  std::vector<std::string> other_words;
-  std::map<int, std::string> comments;  ///< whole-line comments, by line number
-  std::set<std::string> functions;      ///< names of the functions that the script defines
-  int first_command_line = 0;           ///< line of the script's first command; 0 if there is none
-  int ignored_negation = 0;             ///< line of the first `! COMMAND` that has no effect; 0 if none
+  std::vector<std::string> for_list_and_redirection_words;
+  std::map<int, std::string> comments;      ///< whole-line comments, by line number
+  std::set<std::string> functions;          ///< names of the functions that the script defines
+  int first_command_line = 0;               ///< line of the script's first command; 0 if there is none
+  int first_ineffective_negation_line = 0;  ///< line of the first `! COMMAND` that has no effect; 0 if none
   /// lines with a `read` command, except reads that feed a loop from stdin
-  std::set<int> non_loop_read_lines;
+  std::set<int> lines_with_read_outside_loop;
 
   struct Match {
     const ScriptPipeline* pipeline;
@@ -57,7 +57,7 @@ struct ScriptSyntax {
   /// Finds the command that bash has reported by the values of LINENO and BASH_COMMAND. Bash reformats the
   /// command, so the function returns the most similar commands. There are several matches if a line has the
   /// same command twice, and none if no command is similar.
-  std::vector<Match> find(int line, std::string_view command) const;
+  std::vector<Match> find_command(int line, std::string_view command) const;
 };
 
 /// Parses any text without failing. Syntax errors are left for bash to report.

@@ -64,9 +64,10 @@ constexpr const char* kNegations[] = {
 
 TEST(ScriptSyntax, NegationIsIgnoredExactlyWhereBashIgnoresIt) {
   for (const char* text : kNegations) {
-    const RunOutput bash = run_program({"bash", "-e", "-o", "pipefail", "-c", text}, Deadline::of_host(30s));
+    const ProgramResult bash =
+        run_program({"bash", "-e", "-o", "pipefail", "-c", text}, Deadline::in_host_time(30s));
     ASSERT_LE(bash.status.code, 1) << text << "\n" << bash.out;
-    EXPECT_EQ(parse_script(text).ignored_negation != 0, bash.status.ok()) << text;
+    EXPECT_EQ(parse_script(text).first_ineffective_negation_line != 0, bash.status.ok()) << text;
   }
 }
 
@@ -75,8 +76,9 @@ TEST(ScriptSyntax, OtherExclamationMarksAreNotNegations) {
        {"node1 '\n! true\ntrue'\n:", "cat <<'END'\n! true\n:\nEND\n:", "[ ! -e f ]; [[ ! -e f ]]; :",
         "find . ! -name a; :", "node1 ! test -e f; :", "echo a \\\n! b\n:", "# ! true\n:",
         "[[ a &&\n! -e f ]]\n:", "((\n! 0 ))\n:", "echo ${!a} $!; :", "! ! true; :"})
-    EXPECT_EQ(parse_script(text).ignored_negation, 0) << text;
-  EXPECT_EQ(parse_script("cat <<END\n! true\nEND\n: 'a\nb'; ! true\n! true\n:").ignored_negation, 5);
+    EXPECT_EQ(parse_script(text).first_ineffective_negation_line, 0) << text;
+  EXPECT_EQ(
+      parse_script("cat <<END\n! true\nEND\n: 'a\nb'; ! true\n! true\n:").first_ineffective_negation_line, 5);
 }
 
 TEST(ScriptSyntax, AcceptsAnyText) {

@@ -27,15 +27,15 @@ std::vector<TomlSection> bug_toml_sections() {
 }
 
 std::string read_nonempty_string(const TomlReader& reader, const char* path) {
-  std::string text = reader.string(path).value_or("");
-  if (reader.has(path) && text.empty()) reader.refuse(path, "is empty");
+  std::string text = reader.read_string(path).value_or("");
+  if (reader.has(path) && text.empty()) reader.fail_at_key(path, "is empty");
   return text;
 }
 
 std::string read_pattern(const TomlReader& reader, const char* path) {
   std::string pattern = read_nonempty_string(reader, path);
   const std::string error = pattern_error(pattern);
-  if (!error.empty()) reader.refuse(path, "{}", error);
+  if (!error.empty()) reader.fail_at_key(path, "{}", error);
   return pattern;
 }
 
@@ -46,23 +46,23 @@ BugKernel read_bug_kernel(const TomlReader& reader, const std::string& table, co
                 read_nonempty_string(reader, (table + ".linux").c_str()),
                 {}};
   const std::string without = table + ".without";
-  reader.strings(without.c_str(), out.without);
-  for (const std::string& number : out.without)
+  reader.read_string_list(without.c_str(), out.omitted_fix_numbers);
+  for (const std::string& number : out.omitted_fix_numbers)
     if (number.empty() || number.find_first_not_of("0123456789") != std::string::npos)
-      reader.refuse(without.c_str(),
-                    "{}: name a fix by its number, e.g. \"0001\" for kernel-config/fixes/0001-*.patch",
-                    number);
+      reader.fail_at_key(without.c_str(),
+                         "{}: name a fix by its number, e.g. \"0001\" for kernel-config/fixes/0001-*.patch",
+                         number);
   std::vector<std::string> names;
-  reader.strings(patches.c_str(), names);
+  reader.read_string_list(patches.c_str(), names);
   for (const std::string& name : names) {
     const fs::path file = dir / name;
-    if (!fs::is_regular_file(file)) reader.refuse(patches.c_str(), "{}: no such file", file.native());
+    if (!fs::is_regular_file(file)) reader.fail_at_key(patches.c_str(), "{}: no such file", file.native());
     // The kernel build script takes the patch paths as one space-separated list, so a path must not contain a
     // space.
     if (file.native().find(' ') != std::string::npos)
-      reader.refuse(patches.c_str(),
-                    "{}: the path of a patch must not contain a space: rename the file or its directory",
-                    file.native());
+      reader.fail_at_key(patches.c_str(),
+                         "{}: the path of a patch must not contain a space: rename the file or its directory",
+                         file.native());
     out.patches.push_back(fs::absolute(file));
   }
   return out;
@@ -70,93 +70,98 @@ BugKernel read_bug_kernel(const TomlReader& reader, const std::string& table, co
 
 /// If [good] in bug.toml lists a patch from kernel-config/fixes and [bad] does not, adds that patch to the
 /// fixes that the bad kernel omits. Otherwise the bad kernel would contain the fix by default.
-void exclude_good_kernel_fixes(Bug& bug) {
-  if (bug.bad.series_end == "none" || !bug.bad.without.empty()) return;
-  for (const fs::path& patch : bug.good.patches) {
+void omit_good_kernel_fixes_from_bad_kernel(Bug& bug) {
+  if (bug.bad_kernel.last_series_part == "none" || !bug.bad_kernel.omitted_fix_numbers.empty()) return;
+  for (const fs::path& patch : bug.good_kernel.patches) {
     const std::string name = patch.filename().native();
     if (patch.parent_path().native().ends_with("kernel-config/fixes") &&
-        std::count(bug.bad.patches.begin(), bug.bad.patches.end(), patch) == 0)
-      bug.bad.without.push_back(name.substr(0, name.find('-')));
+        std::count(bug.bad_kernel.patches.begin(), bug.bad_kernel.patches.end(), patch) == 0)
+      bug.bad_kernel.omitted_fix_numbers.push_back(name.substr(0, name.find('-')));
   }
 }
 
 }  // namespace
 
-std::string BugKernel::what() const {
-  std::string out = series_end == "none" ? "the unpatched " : series_end.empty() ? "the patched " : "the ";
+std::string BugKernel::description() const {
+  std::string out = last_series_part == "none" ? "the unpatched "
+                    : last_series_part.empty() ? "the patched "
+                                               : "the ";
   out += linux_version.empty() ? "kernel" : linux_version + " kernel";
-  if (!series_end.empty() && series_end != "none")
-    out += series_end == "fixes" ? " with the fixes" : " patched up to part " + series_end;
-  if (!without.empty()) out += fmt::format(" without fix {}", fmt::join(without, " and "));
+  if (!last_series_part.empty() && last_series_part != "none")
+    out += last_series_part == "fixes" ? " with the fixes" : " patched up to part " + last_series_part;
+  if (!omitted_fix_numbers.empty())
+    out += fmt::format(" without fix {}", fmt::join(omitted_fix_numbers, " and "));
   for (const fs::path& patch : patches) out += " + " + patch.filename().native();
   return out;
 }
 
-bool Bug::can_fail(const std::string& full_name) const {
-  return full_name == case_name || std::ranges::any_of(other_cases, [&](const std::string& pattern) {
-           return pattern_matches(pattern, full_name);
+bool Bug::affects_case(const std::string& full_name) const {
+  return full_name == case_name ||
+         std::ranges::any_of(other_affected_case_patterns, [&](const std::string& pattern) {
+           return wildcard_matches(pattern, full_name);
          });
 }
 
-int Bug::runs_needed() const {
+int Bug::runs_needed_to_reproduce() const {
   constexpr double kMissProbability = 0.01;
   constexpr int kMaxRuns = 10000;
   constexpr int kMinRuns = 3;  // a rate of 100 % only means that no run has passed yet
-  if (rate > 1 - kMissProbability) return kMinRuns;
-  const double runs = std::ceil(std::log(kMissProbability) / std::log1p(-rate));
+  if (reproduction_rate > 1 - kMissProbability) return kMinRuns;
+  const double runs = std::ceil(std::log(kMissProbability) / std::log1p(-reproduction_rate));
   return static_cast<int>(std::clamp<double>(runs, kMinRuns, kMaxRuns));
 }
 
 Bug parse_bug(std::string_view text, const fs::path& file) {
   const TomlReader in(text, file, bug_toml_sections(), "`o2lab new-bug`");
-  in.refuse_unknown();
+  in.reject_unknown_keys();
   for (const char* path : {"title", "source", "case", "kernels", "bad", "expect.rate", "expect.one_run"})
     in.require(path);
   const fs::path dir = fs::absolute(file).parent_path();
   Bug bug;
   bug.id = dir.filename().native();
-  bug.file = file;
+  bug.toml_file = file;
   bug.title = read_nonempty_string(in, "title");
-  in.strings("source", bug.source);
+  in.read_string_list("source", bug.report_references);
   bug.case_name = read_nonempty_string(in, "case");
-  in.strings("other_cases", bug.other_cases);
-  in.strings("kernels", bug.kernels);
-  if (bug.kernels.empty()) in.refuse("kernels", "is empty; name a flavour, e.g. \"lab\"");
+  in.read_string_list("other_cases", bug.other_affected_case_patterns);
+  in.read_string_list("kernels", bug.reproducing_flavours);
+  if (bug.reproducing_flavours.empty()) in.fail_at_key("kernels", "is empty; name a flavour, e.g. \"lab\"");
   bug.linux_version = read_nonempty_string(in, "linux");
   bug.symptom = {read_pattern(in, "symptom.console"), read_pattern(in, "symptom.verdict")};
-  in.strings("symptom.fsck", bug.symptom.fsck);
-  if (bug.symptom.console.empty() && bug.symptom.verdict.empty())
-    in.refuse(
+  in.read_string_list("symptom.fsck", bug.symptom.fsck_codes);
+  if (bug.symptom.console_regex.empty() && bug.symptom.finding_regex.empty())
+    in.fail_at_key(
         "symptom",
         "has neither console nor verdict: set at least one of these regular expressions, so that the bug can be recognised in a failed run");
-  bug.bad = read_bug_kernel(in, "bad", dir);
-  bug.good = read_bug_kernel(in, "good", dir);
-  bug.has_good = in.has("good");
-  if (std::ranges::all_of(bug.kernels, is_debian_name)) {
+  bug.bad_kernel = read_bug_kernel(in, "bad", dir);
+  bug.good_kernel = read_bug_kernel(in, "good", dir);
+  bug.has_good_kernel = in.has("good");
+  if (std::ranges::all_of(bug.reproducing_flavours, is_debian_name)) {
     constexpr const char* kRemedy = "has no effect on Debian's unpatched kernel: set kernels = [\"stock\"]";
-    if (in.has("bad.series_end") && bug.bad.series_end != "none") in.refuse("bad.series_end", "{}", kRemedy);
-    if (in.has("bad.without")) in.refuse("bad.without", "{}", kRemedy);
+    if (in.has("bad.series_end") && bug.bad_kernel.last_series_part != "none")
+      in.fail_at_key("bad.series_end", "{}", kRemedy);
+    if (in.has("bad.without")) in.fail_at_key("bad.without", "{}", kRemedy);
   }
-  exclude_good_kernel_fixes(bug);
-  if (bug.has_good && bug.bad == bug.good)
-    in.refuse(
+  omit_good_kernel_fixes_from_bad_kernel(bug);
+  if (bug.has_good_kernel && bug.bad_kernel == bug.good_kernel)
+    in.fail_at_key(
         "good",
         "is the same kernel as [bad]: add the fix to the [good] table, or remove the table if no fix is known");
-  in.number("expect.rate", bug.rate, 0.0001, 1);
-  in.duration("expect.one_run", bug.one_run, 1s, 3600s);
+  in.read_number("expect.rate", bug.reproduction_rate, 0.0001, 1);
+  in.read_duration("expect.one_run", bug.trial_duration, 1s, 3600s);
   if (find_case(bug.case_name) == nullptr)
-    in.refuse("case",
-              "{}: there is no such case: run `make runner` after adding a case; `{} list` shows all cases",
-              bug.case_name, typed_program());
-  for (const std::string& pattern : bug.other_cases)
+    in.fail_at_key(
+        "case", "{}: there is no such case: run `make runner` after adding a case; `{} list` shows all cases",
+        bug.case_name, invoked_program_name());
+  for (const std::string& pattern : bug.other_affected_case_patterns)
     if (std::ranges::none_of(all_cases(), [&](const RegisteredCase& one) {
-          return pattern_matches(pattern, one.full_name());
+          return wildcard_matches(pattern, one.full_name());
         }))
-      in.refuse("other_cases", "{}: no case matches this pattern: `{} list` shows all cases", pattern,
-                typed_program());
+      in.fail_at_key("other_cases", "{}: no case matches this pattern: `{} list` shows all cases", pattern,
+                     invoked_program_name());
   // `o2lab new-bug` writes "TODO" into a new bug.toml as a placeholder for the pattern.
-  if (bug.symptom.verdict == "TODO")
-    in.refuse(
+  if (bug.symptom.finding_regex == "TODO")
+    in.fail_at_key(
         "symptom.verdict",
         "still TODO: replace this placeholder with a regular expression that matches the failure message of the case");
   return bug;
@@ -175,17 +180,17 @@ std::vector<std::string> bug_ids(const fs::path& repository) {
 Bug load_bug(const fs::path& repository, const std::string& id) {
   for (const fs::path& cases : case_folders(repository))
     if (const fs::path file = cases / "bugs" / id / "bug.toml"; fs::exists(file))
-      return parse_bug(read_text(file), file);
+      return parse_bug(read_user_text_file(file), file);
   fail(ErrorKind::input, "{}: no such directory in cases/bugs: `{} repro` lists the bugs", id,
-       typed_program());
+       invoked_program_name());
 }
 
-std::vector<Bug> bugs_with_a_fix(const fs::path& repository) {
+std::vector<Bug> bugs_with_known_fix(const fs::path& repository) {
   std::vector<Bug> out;
   for (const std::string& id : bug_ids(repository)) {
     try {
       Bug bug = load_bug(repository, id);
-      if (!bug.bad.without.empty()) out.push_back(std::move(bug));
+      if (!bug.bad_kernel.omitted_fix_numbers.empty()) out.push_back(std::move(bug));
     } catch (const Error&) {
       continue;  // `o2lab repro` reports the error in this bug.toml.
     }

@@ -10,32 +10,34 @@ namespace o2lab {
 namespace {
 
 BugKernel without_lab_patches(BugKernel bug_kernel) {
-  bug_kernel.series_end = "none";
-  bug_kernel.without.clear();
+  bug_kernel.last_series_part = "none";
+  bug_kernel.omitted_fix_numbers.clear();
   return bug_kernel;
 }
 
 }  // namespace
 
 bool can_run_on(const Bug& bug, const std::string& kernel) {
-  return std::ranges::any_of(bug.kernels, [&](const std::string& named) {
+  return std::ranges::any_of(bug.reproducing_flavours, [&](const std::string& named) {
     return named == kernel || (is_debian_name(kernel) && (named == "stock" || is_debian_name(named)));
   });
 }
 
-Bug bug_on_kernel(Bug bug, const std::string& kernel) {
+Bug adapt_bug_to_kernel(Bug bug, const std::string& kernel) {
   if (!is_debian_name(kernel)) return bug;
   if (const KernelRef debian(kernel); debian.has_debian_version_suffix())
     bug.linux_version = debian.debian_version();
-  const bool same_series = bug.good.series_end == bug.bad.series_end;
-  bug.bad = without_lab_patches(bug.bad);
-  if (const BugKernel good = without_lab_patches(bug.good); same_series && good != bug.bad) bug.good = good;
+  const bool same_series = bug.good_kernel.last_series_part == bug.bad_kernel.last_series_part;
+  bug.bad_kernel = without_lab_patches(bug.bad_kernel);
+  if (const BugKernel good = without_lab_patches(bug.good_kernel); same_series && good != bug.bad_kernel)
+    bug.good_kernel = good;
   return bug;
 }
 
-std::string build_name_of(const Bug& bug, const BugKernel& bug_kernel, const std::string& kernel) {
+std::string kernel_make_variable_value(const Bug& bug, const BugKernel& bug_kernel,
+                                       const std::string& kernel) {
   if (!is_debian_name(kernel)) return kernel;
-  if (bug_kernel.series_end != "none") return "stock";
+  if (bug_kernel.last_series_part != "none") return "stock";
   const std::string& version =
       bug_kernel.linux_version.empty() ? bug.linux_version : bug_kernel.linux_version;
   return version.empty() ? kernel : KernelRef::debian(version).name();

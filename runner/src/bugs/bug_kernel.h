@@ -18,10 +18,11 @@ bool can_run_on(const Bug& bug, const std::string& kernel);
 /// is debian or debian-VERSION, both kernels get only the patches that bug.toml lists, and neither
 /// kernel-config/fixes nor the membership patch series. The good kernel keeps those only if it would
 /// otherwise equal the bad kernel.
-Bug bug_on_kernel(Bug bug, const std::string& kernel);
+Bug adapt_bug_to_kernel(Bug bug, const std::string& kernel);
 
 /// Returns the value of the Make variable KERNEL that builds `bug_kernel`, which is the good or the bad
 /// kernel of `bug`. `bug` must come from adapt_bug_to_kernel().
-std::string build_name_of(const Bug& bug, const BugKernel& bug_kernel, const std::string& kernel);
+std::string kernel_make_variable_value(const Bug& bug, const BugKernel& bug_kernel,
+                                       const std::string& kernel);
 
 }  // namespace o2lab

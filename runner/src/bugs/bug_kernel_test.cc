@@ -8,7 +8,7 @@ namespace bug_kernel_test {
 
 Bug bug_with(std::vector<std::string> kernels) {
   Bug bug;
-  bug.kernels = std::move(kernels);
+  bug.reproducing_flavours = std::move(kernels);
   return bug;
 }
 
@@ -21,33 +21,33 @@ TEST(BugKernel, DebianMayReplaceStockButNoOtherConfiguration) {
 
 TEST(BugKernel, OnDebianGoodAndBadKernelGetOnlyTheirOwnPatches) {
   Bug bug = bug_with({"debian"});
-  bug.good.patches = {"/bugs/x/fix.patch"};
-  EXPECT_EQ(bug_on_kernel(bug, "stock").bad.what(), "the patched kernel");
-  bug = bug_on_kernel(bug, "debian");
-  EXPECT_EQ(bug.bad.what(), "the unpatched kernel");
-  EXPECT_EQ(bug.good.what(), "the unpatched kernel + fix.patch");
-  EXPECT_EQ(build_name_of(bug, bug.good, "debian"), "debian");
+  bug.good_kernel.patches = {"/bugs/x/fix.patch"};
+  EXPECT_EQ(adapt_bug_to_kernel(bug, "stock").bad_kernel.description(), "the patched kernel");
+  bug = adapt_bug_to_kernel(bug, "debian");
+  EXPECT_EQ(bug.bad_kernel.description(), "the unpatched kernel");
+  EXPECT_EQ(bug.good_kernel.description(), "the unpatched kernel + fix.patch");
+  EXPECT_EQ(kernel_make_variable_value(bug, bug.good_kernel, "debian"), "debian");
 }
 
 TEST(BugKernel, OnDebianTheGoodKernelKeepsTheFixesIfOneOfThemFixesTheBug) {
   Bug bug = bug_with({"stock"});
-  bug.bad.without = {"0001"};
-  bug = bug_on_kernel(bug, "debian-7.3");
-  EXPECT_EQ(bug.bad.what(), "the unpatched kernel");
-  EXPECT_EQ(build_name_of(bug, bug.bad, "debian-7.3"), "debian-7.3");
-  EXPECT_EQ(bug.good.what(), "the patched kernel");
-  EXPECT_EQ(build_name_of(bug, bug.good, "debian-7.3"), "stock");
+  bug.bad_kernel.omitted_fix_numbers = {"0001"};
+  bug = adapt_bug_to_kernel(bug, "debian-7.3");
+  EXPECT_EQ(bug.bad_kernel.description(), "the unpatched kernel");
+  EXPECT_EQ(kernel_make_variable_value(bug, bug.bad_kernel, "debian-7.3"), "debian-7.3");
+  EXPECT_EQ(bug.good_kernel.description(), "the patched kernel");
+  EXPECT_EQ(kernel_make_variable_value(bug, bug.good_kernel, "debian-7.3"), "stock");
   EXPECT_EQ(bug.linux_version, "7.3");
 }
 
 TEST(BugKernel, PlainDebianHasTheVersionThatTheBugNames) {
   Bug bug = bug_with({"debian"});
   bug.linux_version = "6.1";
-  bug.good.linux_version = "7.3";
-  bug = bug_on_kernel(bug, "debian");
-  EXPECT_EQ(build_name_of(bug, bug.bad, "debian"), "debian-6.1");
-  EXPECT_EQ(build_name_of(bug, bug.good, "debian"), "debian-7.3");
-  EXPECT_EQ(bug.good.what(), "the unpatched 7.3 kernel");
+  bug.good_kernel.linux_version = "7.3";
+  bug = adapt_bug_to_kernel(bug, "debian");
+  EXPECT_EQ(kernel_make_variable_value(bug, bug.bad_kernel, "debian"), "debian-6.1");
+  EXPECT_EQ(kernel_make_variable_value(bug, bug.good_kernel, "debian"), "debian-7.3");
+  EXPECT_EQ(bug.good_kernel.description(), "the unpatched 7.3 kernel");
 }
 
 }  // namespace bug_kernel_test

@@ -43,23 +43,23 @@ Bug parse(const std::string& text) {
 std::string parse_error_with(const std::string& from, const std::string& to) {
   std::string text = kValidBugToml;
   text.replace(text.find(from), from.size(), to);
-  return refusal_of([&] { parse(text); });
+  return input_error_of([&] { parse(text); });
 }
 
 TEST(Bug, ParsesBugToml) {
   const Bug bug = parse(kValidBugToml);
   EXPECT_EQ(bug.id, "some-bug");
-  EXPECT_EQ(bug.kernels, (std::vector<std::string>{"debug", "lab"}));
-  EXPECT_EQ(bug.bad.what(), "the unpatched kernel");
-  EXPECT_EQ(bug.good.what(), "the patched kernel");
-  EXPECT_EQ(bug.one_run, 40s);
+  EXPECT_EQ(bug.reproducing_flavours, (std::vector<std::string>{"debug", "lab"}));
+  EXPECT_EQ(bug.bad_kernel.description(), "the unpatched kernel");
+  EXPECT_EQ(bug.good_kernel.description(), "the patched kernel");
+  EXPECT_EQ(bug.trial_duration, 40s);
 }
 
 TEST(Bug, KernelsMayDifferInOneFix) {
   const std::string end = "series_end = \"none\"";
   std::string text = kValidBugToml;
   text.replace(text.find(end), end.size(), "without = [\"0001\"]");
-  EXPECT_EQ(parse(text).bad.what(), "the patched kernel without fix 0001");
+  EXPECT_EQ(parse(text).bad_kernel.description(), "the patched kernel without fix 0001");
   EXPECT_NE(
       parse_error_with(end, "without = [\"append\"]").find("bad.without: append: name a fix by its number"),
       std::string::npos);
@@ -88,12 +88,12 @@ TEST(Bug, ErrorsNameFileAndLine) {
 
 TEST(Bug, CalculatesRunsNeeded) {
   Bug bug;
-  bug.rate = 1;
-  EXPECT_EQ(bug.runs_needed(), 3) << "one clean run does not prove that the bug is gone";
-  bug.rate = 0.5;
-  EXPECT_EQ(bug.runs_needed(), 7);  // 0.5^7 = 0.0078
-  bug.rate = 0.0001;
-  EXPECT_EQ(bug.runs_needed(), 10000);
+  bug.reproduction_rate = 1;
+  EXPECT_EQ(bug.runs_needed_to_reproduce(), 3) << "one clean run does not prove that the bug is gone";
+  bug.reproduction_rate = 0.5;
+  EXPECT_EQ(bug.runs_needed_to_reproduce(), 7);  // 0.5^7 = 0.0078
+  bug.reproduction_rate = 0.0001;
+  EXPECT_EQ(bug.runs_needed_to_reproduce(), 10000);
 }
 
 CaseResult failed(const std::string& text) {
@@ -106,49 +106,49 @@ CaseResult failed(const std::string& text) {
 
 TEST(Bug, IsReproducedOnlyByAFailureWithTheSymptom) {
   const Bug bug = parse(kValidBugToml);
-  EXPECT_EQ(symptom_in(bug.symptom, failed("first\nnode2 stuck for 12 s"), "/nowhere"),
+  EXPECT_EQ(find_symptom(bug.symptom, failed("first\nnode2 stuck for 12 s"), "/nowhere"),
             "node2 stuck for 12 s");
-  EXPECT_FALSE(symptom_in(bug.symptom, failed("something else"), "/nowhere"));
+  EXPECT_FALSE(find_symptom(bug.symptom, failed("something else"), "/nowhere"));
   CaseResult passed;
   passed.messages.push_back({"stuck for 12 s", "", 0});
-  EXPECT_FALSE(symptom_in(bug.symptom, passed, "/nowhere"));
+  EXPECT_FALSE(find_symptom(bug.symptom, passed, "/nowhere"));
   CaseResult report = failed("x");
   report.kernel_reports.push_back({2, {}, "bug", "BUG: a", "[  1.0] here\nBUG: a\n"});
-  EXPECT_EQ(symptom_in(bug.symptom, report, "/nowhere"), "BUG: a");
+  EXPECT_EQ(find_symptom(bug.symptom, report, "/nowhere"), "BUG: a");
 }
 
-TEST(BugTrial, ReproducingTheBugOnTheBadKernelIsASuccess) {
-  BugTrial trial(parse(kValidBugToml), true);
-  const CaseResult shown = trial.take(true, failed("stuck for 1 s"), "/nowhere");
+TEST(BugReproduction, ReproducingTheBugOnTheBadKernelIsASuccess) {
+  BugReproduction trial(parse(kValidBugToml), true);
+  const CaseResult shown = trial.add_result(true, failed("stuck for 1 s"), "/nowhere");
   EXPECT_EQ(shown.verdict, Verdict::pass);
   EXPECT_EQ(shown.messages.front().text, "the bug shows, as expected on this kernel: stuck for 1 s");
-  EXPECT_FALSE(trial.needs(true)) << "the bug has shown";
+  EXPECT_FALSE(trial.needs_another_run(true)) << "the bug has shown";
   // At a rate of 1/4, 17 runs reproduce the bug with 99 % probability, so 17 clean runs are needed.
   for (int run = 0; run < 17; ++run) {
-    EXPECT_EQ(trial.answer(), BugTrial::Answer::inconclusive) << run;
-    EXPECT_TRUE(trial.needs(false)) << run;
-    trial.take(false, CaseResult(), "/nowhere");
+    EXPECT_EQ(trial.answer(), BugReproduction::Answer::inconclusive) << run;
+    EXPECT_TRUE(trial.needs_another_run(false)) << run;
+    trial.add_result(false, CaseResult(), "/nowhere");
   }
-  EXPECT_TRUE(trial.answered());
+  EXPECT_TRUE(trial.is_complete());
   EXPECT_EQ(trial.exit_code(), 0);
   EXPECT_EQ(
       trial.verdict(),
       "reproduced: some-bug: 1 of 1 runs, 100 % [2.5 to 100 %] on the unpatched kernel; 0 of 17 runs, 0 % [0 to 25.4 %] on the patched kernel");
 }
 
-TEST(BugTrial, CountsOtherFailuresAndErrorsSeparately) {
-  BugTrial trial(parse(kValidBugToml), false);
-  EXPECT_EQ(trial.take(true, failed("another"), "/nowhere").verdict, Verdict::fail);
+TEST(BugReproduction, CountsOtherFailuresAndErrorsSeparately) {
+  BugReproduction trial(parse(kValidBugToml), false);
+  EXPECT_EQ(trial.add_result(true, failed("another"), "/nowhere").verdict, Verdict::fail);
   CaseResult error = failed("lab broke");
   error.verdict = Verdict::error;
-  trial.take(true, error, "/nowhere");
+  trial.add_result(true, error, "/nowhere");
   EXPECT_EQ(trial.exit_code(), 3);
   EXPECT_EQ(trial.tally(true).trials(), 1);
-  EXPECT_EQ(trial.tally(true).text(Sampling::fixed),
+  EXPECT_EQ(trial.tally(true).text(StoppingRule::fixed),
             "0 of 1 runs, 0 % [0 to 79.3 %], 1 with another failure: CASE: another, 1 without a verdict");
 }
 
-TEST(BugTrial, SymptomWithAnUnrelatedFindingCountsAsOtherFailure) {
+TEST(BugReproduction, SymptomWithAnUnrelatedFindingCountsAsOtherFailure) {
   const Bug bug = parse(kValidBugToml);
   const auto with = [](FindingKind kind, const std::string& text) {
     CaseResult out = failed("stuck for 1 s");
@@ -160,12 +160,12 @@ TEST(BugTrial, SymptomWithAnUnrelatedFindingCountsAsOtherFailure) {
     out.messages.push_back(std::move(other));
     return out;
   };
-  BugTrial trial(bug, false);
-  const CaseResult lost = trial.take(true, with(FindingKind::audit, "record 9 is lost"), "/nowhere");
+  BugReproduction trial(bug, false);
+  const CaseResult lost = trial.add_result(true, with(FindingKind::audit, "record 9 is lost"), "/nowhere");
   EXPECT_EQ(lost.verdict, Verdict::fail);
   EXPECT_NE(lost.messages.front().text.find("so does this"), std::string::npos);
   EXPECT_EQ(trial.tally(true).first_other_failure, "record 9 is lost");
-  EXPECT_EQ(trial.tally(true).shown, 0);
+  EXPECT_EQ(trial.tally(true).reproduced, 0);
   CaseResult panicked = with(FindingKind::kernel_report, "kernel BUG in dlm_x");
   panicked.kernel_reports = {{2, {}, "bug", "kernel BUG in dlm_x", "BUG: a\n"},
                              {2, {}, "panic", "panic: Fatal exception", "Kernel panic\n"}};
@@ -174,76 +174,76 @@ TEST(BugTrial, SymptomWithAnUnrelatedFindingCountsAsOtherFailure) {
   EXPECT_TRUE(unexplained_findings({bug.symptom}, panicked).empty());
   panicked.kernel_reports[0].text = "another\n";
   EXPECT_EQ(unexplained_findings({bug.symptom}, panicked).size(), 2U);
-  trial.take(true, with(FindingKind::check, "how the case saw it"), "/nowhere");
-  EXPECT_EQ(trial.tally(true).shown, 1);
+  trial.add_result(true, with(FindingKind::check, "how the case saw it"), "/nowhere");
+  EXPECT_EQ(trial.tally(true).reproduced, 1);
 }
 
-TEST(BugTrial, ARunThatPassedAfterTheSymptomIsNotClean) {
-  BugTrial trial(parse(kValidBugToml), true);
+TEST(BugReproduction, ARunThatPassedAfterTheSymptomIsNotClean) {
+  BugReproduction trial(parse(kValidBugToml), true);
   const auto stuck = [](CaseRecord& record) { record.fail(FailureClass::timeout, "stuck for 1 s"); };
-  trial.take(false, passed_after("A.a", stuck), "/nowhere");
-  trial.take(false, passed_after("A.a", record_hung_task), "/nowhere");
+  trial.add_result(false, passed_after("A.a", stuck), "/nowhere");
+  trial.add_result(false, passed_after("A.a", record_hung_task), "/nowhere");
   EXPECT_EQ(trial.tally(false).clean, 0);
-  trial.take(false, passed_after("A.a", record_timeout), "/nowhere");
+  trial.add_result(false, passed_after("A.a", record_timeout), "/nowhere");
   EXPECT_EQ(trial.tally(false).clean, 1);
   EXPECT_NE(trial.verdict().find("a retried attempt had: stuck for 1 s"), std::string::npos);
 }
 
-TEST(BugTrial, GoodKernelMustNotReproduceTheBug) {
-  BugTrial trial(parse(kValidBugToml), true);
-  trial.take(true, failed("stuck for 1 s"), "/nowhere");
-  EXPECT_EQ(trial.take(false, failed("stuck for 2 s"), "/nowhere").verdict, Verdict::fail);
+TEST(BugReproduction, GoodKernelMustNotReproduceTheBug) {
+  BugReproduction trial(parse(kValidBugToml), true);
+  trial.add_result(true, failed("stuck for 1 s"), "/nowhere");
+  EXPECT_EQ(trial.add_result(false, failed("stuck for 2 s"), "/nowhere").verdict, Verdict::fail);
   EXPECT_EQ(trial.exit_code(), 1);
-  EXPECT_TRUE(trial.answered());
+  EXPECT_TRUE(trial.is_complete());
   EXPECT_NE(trial.verdict().find("reproduced, but the good kernel is not clean: "), std::string::npos);
 }
 
-TEST(BugTrial, NotReproducedNeedsEnoughRuns) {
-  BugTrial trial(parse(kValidBugToml), false);
-  for (int run = 0; run < 16; ++run) trial.take(true, CaseResult(), "/nowhere");
-  EXPECT_TRUE(trial.needs(true));
+TEST(BugReproduction, NotReproducedNeedsEnoughRuns) {
+  BugReproduction trial(parse(kValidBugToml), false);
+  for (int run = 0; run < 16; ++run) trial.add_result(true, CaseResult(), "/nowhere");
+  EXPECT_TRUE(trial.needs_another_run(true));
   EXPECT_EQ(trial.exit_code(), 3);
   EXPECT_NE(trial.verdict().find("cannot tell: "), std::string::npos);
-  trial.take(true, CaseResult(), "/nowhere");
-  EXPECT_TRUE(trial.answered());
+  trial.add_result(true, CaseResult(), "/nowhere");
+  EXPECT_TRUE(trial.is_complete());
   EXPECT_EQ(trial.exit_code(), 1);
   EXPECT_NE(trial.verdict().find("not reproduced: "), std::string::npos);
 }
 
-TEST(BugTrial, GivesUpAfterRunsWithoutVerdict) {
-  BugTrial trial(parse(kValidBugToml), true);
+TEST(BugReproduction, GivesUpAfterRunsWithoutVerdict) {
+  BugReproduction trial(parse(kValidBugToml), true);
   CaseResult error = failed("lab broke");
   error.verdict = Verdict::error;
   for (int run = 0; run < 3; ++run) {
-    EXPECT_TRUE(trial.needs(true)) << run;
-    trial.take(true, error, "/nowhere");
+    EXPECT_TRUE(trial.needs_another_run(true)) << run;
+    trial.add_result(true, error, "/nowhere");
   }
-  EXPECT_FALSE(trial.needs(true)) << "a lab that always fails is given up";
+  EXPECT_FALSE(trial.needs_another_run(true)) << "a lab that always fails is given up";
   EXPECT_EQ(trial.exit_code(), 3);
   EXPECT_NE(trial.verdict().find("cannot tell: some-bug: none of 3 runs had a verdict"), std::string::npos);
 }
 
-TEST(BugTrial, GivesUpAfterOtherFailures) {
-  BugTrial trial(parse(kValidBugToml), false);
+TEST(BugReproduction, GivesUpAfterOtherFailures) {
+  BugReproduction trial(parse(kValidBugToml), false);
   for (int run = 0; run < 3; ++run) {
-    EXPECT_TRUE(trial.needs(true)) << run;
-    trial.take(true, failed("another"), "/nowhere");
+    EXPECT_TRUE(trial.needs_another_run(true)) << run;
+    trial.add_result(true, failed("another"), "/nowhere");
   }
-  EXPECT_FALSE(trial.needs(true)) << "the other failure hides the bug";
+  EXPECT_FALSE(trial.needs_another_run(true)) << "the other failure hides the bug";
   EXPECT_EQ(trial.exit_code(), 3);
-  BugTrial fixed(parse(kValidBugToml), false, 3);
-  for (int run = 0; run < 3; ++run) fixed.take(true, failed("another"), "/nowhere");
+  BugReproduction fixed(parse(kValidBugToml), false, 3);
+  for (int run = 0; run < 3; ++run) fixed.add_result(true, failed("another"), "/nowhere");
   EXPECT_EQ(fixed.exit_code(), 3);
 }
 
-TEST(BugTrial, RunsAFixedNumberOfTrials) {
-  BugTrial trial(parse(kValidBugToml), true, 2);
+TEST(BugReproduction, RunsAFixedNumberOfTrials) {
+  BugReproduction trial(parse(kValidBugToml), true, 2);
   for (int run = 0; run < 2; ++run) {
-    EXPECT_TRUE(trial.needs(true) && trial.needs(false)) << run;
-    trial.take(true, failed("stuck for 1 s"), "/nowhere");
-    trial.take(false, CaseResult(), "/nowhere");
+    EXPECT_TRUE(trial.needs_another_run(true) && trial.needs_another_run(false)) << run;
+    trial.add_result(true, failed("stuck for 1 s"), "/nowhere");
+    trial.add_result(false, CaseResult(), "/nowhere");
   }
-  EXPECT_TRUE(trial.answered());
+  EXPECT_TRUE(trial.is_complete());
   EXPECT_EQ(trial.exit_code(), 0);
   EXPECT_NE(trial.verdict().find("17 runs would be needed to be 99 % sure"), std::string::npos);
 }

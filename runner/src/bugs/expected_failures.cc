@@ -44,13 +44,13 @@ std::vector<std::string> read_fsck_codes(const toml::table& table, const std::st
   return out;
 }
 
-Day required_day(const toml::table& table, const char* key, const std::string& entry_location) {
+Day read_required_date(const toml::table& table, const char* key, const std::string& entry_location) {
   const auto date = table[key].value_exact<toml::date>();
   if (!date) fail(ErrorKind::input, "{}: {} = YYYY-MM-DD is missing (no quotes)", entry_location, key);
   return Day{std::chrono::year(date->year), std::chrono::month(date->month), std::chrono::day(date->day)};
 }
 
-void fail_case(CaseResult& result, const std::string& text) {
+void mark_case_failed(CaseResult& result, const std::string& text) {
   if (result.verdict == Verdict::pass) {
     result.unexpected_pass = true;
     result.verdict = Verdict::fail;
@@ -61,7 +61,7 @@ void fail_case(CaseResult& result, const std::string& text) {
 
 std::vector<Bug> reproduced_bugs(std::vector<Bug> bugs, const CaseResult& result) {
   std::erase_if(bugs, [&](const Bug& bug) {
-    return !bug.can_fail(result.full_name()) || !symptom_in(bug.symptom, result, {});
+    return !bug.affects_case(result.full_name()) || !find_symptom(bug.symptom, result, {});
   });
   return bugs;
 }
@@ -73,7 +73,7 @@ std::vector<Symptom> symptoms_of(const std::vector<Bug>& bugs) {
   return out;
 }
 
-std::string reference_to(const Bug& bug) {
+std::string bug_title_and_path(const Bug& bug) {
   return fmt::format("{} (cases/bugs/{}/bug.toml)", bug.title, bug.id);
 }
 
@@ -82,9 +82,10 @@ std::string reference_to(const Bug& bug) {
 std::pair<std::string, std::string> parse_package_condition(const std::string& text,
                                                             const std::string& entry_location) {
   static const Pattern condition(R"( *([a-z0-9][-+.a-z0-9]*) *< *([0-9][-+.~0-9A-Za-z]*) *)");
-  const std::optional<Pattern::Match> match = condition.whole(text);
+  const std::optional<Pattern::Match> match = condition.match_whole(text);
   if (!match)
-    fail(ErrorKind::input, "{}: package = \"{}\": write \"NAME < VERSION\"", entry_location, one_line(text));
+    fail(ErrorKind::input, "{}: package = \"{}\": write \"NAME < VERSION\"", entry_location,
+         to_truncated_line(text));
   return {match->groups[1], match->groups[2]};
 }
 
@@ -96,10 +97,12 @@ ExpectedFailures::Day today() {
 
 ExpectedFailures::ExpectedFailures(const fs::path& file, const std::vector<std::string>& cases, Day today,
                                    IsVersionAtLeast is_since, PackageVersion package_version)
-    : today_(today), is_version_at_least_(std::move(is_since)), package_version_(std::move(package_version)) {
+    : today_(today),
+      is_version_at_least_(std::move(is_since)),
+      package_version_lookup_(std::move(package_version)) {
   toml::table root;
   try {
-    root = toml::parse(read_text(file), file.native());
+    root = toml::parse(read_user_text_file(file), file.native());
   } catch (const toml::parse_error& error) {
     fail(ErrorKind::input, "{}:{}: {}", file.native(), error.source().begin.line, error.description());
   }
@@ -127,32 +130,33 @@ ExpectedFailures::ExpectedFailures(const fs::path& file, const std::vector<std::
     if (table.contains("package"))
       std::tie(entry.package, entry.package_before) =
           parse_package_condition(required_string(table, "package", entry.place), entry.place);
-    if (table.contains("verdict")) entry.symptom.verdict = required_string(table, "verdict", entry.place);
-    if (const std::string invalid = pattern_error(entry.symptom.verdict); !invalid.empty())
+    if (table.contains("verdict"))
+      entry.symptom.finding_regex = required_string(table, "verdict", entry.place);
+    if (const std::string invalid = pattern_error(entry.symptom.finding_regex); !invalid.empty())
       fail(ErrorKind::input, "{}: verdict {}", entry.place, invalid);
-    if (table.contains("fsck")) entry.symptom.fsck = read_fsck_codes(table, entry.place);
+    if (table.contains("fsck")) entry.symptom.fsck_codes = read_fsck_codes(table, entry.place);
     entry.reason = required_string(table, "reason", entry.place);
     entry.link = required_string(table, "link", entry.place);
-    entry.expires = required_day(table, "expires", entry.place);
+    entry.expires = read_required_date(table, "expires", entry.place);
     // The names of the tests of an external suite are known only after the suite has run, so they cannot be
     // checked here.
     if (!entry.pattern.starts_with("Suite.") &&
         std::none_of(cases.begin(), cases.end(),
-                     [&](const std::string& name) { return pattern_matches(entry.pattern, name); }))
+                     [&](const std::string& name) { return wildcard_matches(entry.pattern, name); }))
       fail(ErrorKind::input, "{}: no case is named {}: remove the entry", entry.place, entry.pattern);
     entries_.push_back(std::move(entry));
   }
 }
 
-std::map<std::string, std::string> ExpectedFailures::kernel_names() const {
+std::map<std::string, std::string> ExpectedFailures::kernel_names_by_entry_location() const {
   std::map<std::string, std::string> out;
   for (const Entry& entry : entries_)
     if (!entry.kernel.empty()) out[entry.place] = entry.kernel;
   return out;
 }
 
-bool ExpectedFailures::has_older_package(const Entry& entry) const {
-  const std::string version = package_version_ ? package_version_(entry.package) : "";
+bool ExpectedFailures::is_installed_package_affected(const Entry& entry) const {
+  const std::string version = package_version_lookup_ ? package_version_lookup_(entry.package) : "";
   const std::string without_epoch = version.substr(version.find(':') + 1);
   return !version.empty() && ::strverscmp(without_epoch.c_str(), entry.package_before.c_str()) < 0;
 }
@@ -160,66 +164,68 @@ bool ExpectedFailures::has_older_package(const Entry& entry) const {
 const ExpectedFailures::Entry* ExpectedFailures::entry_for(const std::string& full_name,
                                                            const std::string& flavour) const {
   const auto at = std::find_if(entries_.begin(), entries_.end(), [&](const Entry& entry) {
-    return pattern_matches(entry.pattern, full_name) &&
+    return wildcard_matches(entry.pattern, full_name) &&
            (entry.kernel.empty() || kernel_name_matches_(entry.kernel, flavour)) &&
            (entry.since.empty() || is_version_at_least_(flavour, entry.since)) &&
            (entry.before.empty() || !is_version_at_least_(flavour, entry.before)) &&
-           (entry.package.empty() || has_older_package(entry));
+           (entry.package.empty() || is_installed_package_affected(entry));
   });
   return at == entries_.end() ? nullptr : &*at;
 }
 
-bool ExpectedFailures::as_expected(CaseResult result) const {
-  judge(result);
+bool ExpectedFailures::is_expected_failure(CaseResult result) const {
+  apply_to_result(result);
   return result.failed_as_expected();
 }
 
-void ExpectedFailures::judge_by_entry(const Entry& entry, const std::vector<Bug>& bugs,
-                                      CaseResult& result) const {
+void ExpectedFailures::apply_entry_to_result(const Entry& entry, const std::vector<Bug>& bugs,
+                                             CaseResult& result) const {
   if (entry.expires < today_)
-    return fail_case(result, fmt::format("{}: the expected failure expired on {}: {}", entry.place,
-                                         format_day(entry.expires), entry.reason_with_link()));
+    return mark_case_failed(result, fmt::format("{}: the expected failure expired on {}: {}", entry.place,
+                                                format_day(entry.expires), entry.reason_with_link()));
   const bool passed = result.verdict == Verdict::pass;
   if (!passed && entry.symptom != Symptom()) {
-    if (!symptom_in(entry.symptom, result, {}))
-      return fail_case(result, fmt::format("{}: failed differently: {} (the known failure matches {}: {})",
-                                           entry.place, one_line(main_failure_of(result)),
-                                           entry.symptom.verdict, entry.reason_with_link()));
+    if (!find_symptom(entry.symptom, result, {}))
+      return mark_case_failed(
+          result, fmt::format("{}: failed differently: {} (the known failure matches {}: {})", entry.place,
+                              to_truncated_line(main_failure_of(result)), entry.symptom.finding_regex,
+                              entry.reason_with_link()));
     std::vector<Symptom> symptoms = symptoms_of(bugs);
     symptoms.push_back(entry.symptom);
     if (const std::vector<Finding> others = unexplained_findings(symptoms, result); !others.empty())
-      return fail_case(result,
-                       fmt::format("{}: failed as known, but also by this: {} (known: {})", entry.place,
-                                   one_line(others.front().text), entry.reason_with_link()));
+      return mark_case_failed(
+          result, fmt::format("{}: failed as known, but also by this: {} (known: {})", entry.place,
+                              to_truncated_line(others.front().text), entry.reason_with_link()));
   }
   result.expected = entry.reason_with_link();
   if (passed)
-    fail_case(result, fmt::format("{}: passed, though expected to fail: remove the entry: {}", entry.place,
-                                  entry.reason_with_link()));
+    mark_case_failed(result, fmt::format("{}: passed, though expected to fail: remove the entry: {}",
+                                         entry.place, entry.reason_with_link()));
 }
 
-void ExpectedFailures::judge(CaseResult& result) const {
+void ExpectedFailures::apply_to_result(CaseResult& result) const {
   if (!result.has_verdict()) return;
   const Entry* entry = entry_for(result.full_name(), result.flavour);
-  const UnfixedBugs unfixed =
-      unfixed_ && result.verdict == Verdict::fail ? unfixed_(result.flavour) : UnfixedBugs();
+  const UnfixedBugs unfixed = unfixed_bugs_lookup_ && result.verdict == Verdict::fail
+                                  ? unfixed_bugs_lookup_(result.flavour)
+                                  : UnfixedBugs();
   const std::vector<Bug> present = reproduced_bugs(unfixed.present, result);
   if (is_exempt_ && is_exempt_(result)) {
     if (result.verdict == Verdict::fail && (entry != nullptr || !present.empty()))
       result.messages.push_back({fmt::format(
           "not excused as a known failure, because you named the case and the kernel is your own: {}",
-          entry != nullptr ? entry->reason_with_link() : reference_to(present.front()))});
+          entry != nullptr ? entry->reason_with_link() : bug_title_and_path(present.front()))});
     return;
   }
-  if (entry != nullptr) return judge_by_entry(*entry, present, result);
+  if (entry != nullptr) return apply_entry_to_result(*entry, present, result);
   if (!present.empty() && unexplained_findings(symptoms_of(present), result).empty()) {
-    result.expected = reference_to(present.front());
+    result.expected = bug_title_and_path(present.front());
     return;
   }
   for (const Bug& bug : reproduced_bugs(unfixed.uncertain, result))
     result.messages.push_back({fmt::format(
         "not excused as a known bug, because this source has its fix or the fix does not apply to it: {}",
-        reference_to(bug))});
+        bug_title_and_path(bug))});
 }
 
 }  // namespace o2lab

@@ -39,27 +39,31 @@ class ExpectedFailures {
     /// the kernel source already has their fix, or the fix does not apply to it
     std::vector<Bug> uncertain = {};
   };
-  using Unfixed = std::function<UnfixedBugs(const std::string& flavour)>;
+  using UnfixedBugsLookup = std::function<UnfixedBugs(const std::string& flavour)>;
   /// Sets the function that lists the unfixed bugs of a kernel flavour. A failure with the symptom of a bug
   /// in UnfixedBugs::present then counts as expected. A pass of the same case is not an error.
-  void allow_bugs(Unfixed unfixed) { unfixed_ = std::move(unfixed); }
+  void tolerate_unfixed_bugs(UnfixedBugsLookup unfixed) { unfixed_bugs_lookup_ = std::move(unfixed); }
   /// Returns whether `name`, the value of `kernel =` in an expected.toml entry, refers to the kernel
   /// `flavour`. The default matcher compares the two strings for equality.
   using KernelNameMatcher = std::function<bool(const std::string& name, const std::string& flavour)>;
-  void match_kernels_by(KernelNameMatcher names_kernel) { kernel_name_matches_ = std::move(names_kernel); }
+  void set_kernel_name_matcher(KernelNameMatcher names_kernel) {
+    kernel_name_matches_ = std::move(names_kernel);
+  }
   /// Makes apply_to_result() ignore expected.toml and the unfixed bugs for each result for which `is_exempt`
   /// returns true. Such a failure stays a failure, and such a pass stays a pass.
-  void exempt(std::function<bool(const CaseResult&)> is_exempt) { is_exempt_ = std::move(is_exempt); }
+  void set_exemption_predicate(std::function<bool(const CaseResult&)> is_exempt) {
+    is_exempt_ = std::move(is_exempt);
+  }
 
   /// Returns the `kernel =` values in expected.toml, keyed by the "FILE:LINE" of their entries.
-  std::map<std::string, std::string> kernel_names() const;
+  std::map<std::string, std::string> kernel_names_by_entry_location() const;
 
   /// Marks a failure as expected if an expected.toml entry or an unfixed bug explains it. If the case has an
   /// entry, but passed or failed in another way, or if the entry has expired, the result becomes a failure
   /// with a message that names the entry.
-  void judge(CaseResult& result) const;
+  void apply_to_result(CaseResult& result) const;
   /// Returns whether apply_to_result() would mark the result as an expected failure.
-  bool as_expected(CaseResult result) const;
+  bool is_expected_failure(CaseResult result) const;
 
  private:
   struct Entry {
@@ -78,14 +82,14 @@ class ExpectedFailures {
     std::string reason_with_link() const { return reason + " (" + link + ")"; }
   };
   const Entry* entry_for(const std::string& full_name, const std::string& flavour) const;
-  bool has_older_package(const Entry& entry) const;
-  void judge_by_entry(const Entry& entry, const std::vector<Bug>& bugs, CaseResult& result) const;
+  bool is_installed_package_affected(const Entry& entry) const;
+  void apply_entry_to_result(const Entry& entry, const std::vector<Bug>& bugs, CaseResult& result) const;
   std::vector<Entry> entries_;
   Day today_{};
   IsVersionAtLeast is_version_at_least_;
   KernelNameMatcher kernel_name_matches_ = std::equal_to();
-  PackageVersion package_version_;
-  Unfixed unfixed_;
+  PackageVersion package_version_lookup_;
+  UnfixedBugsLookup unfixed_bugs_lookup_;
   std::function<bool(const CaseResult&)> is_exempt_;
 };
 

@@ -36,7 +36,7 @@ ExpectedFailures read(const std::string& text) {
 }
 
 std::string read_error(const std::string& text) {
-  return refusal_of([&] { read(text); });
+  return input_error_of([&] { read(text); });
 }
 
 CaseResult result(Verdict verdict, const std::string& name = "Hung") {
@@ -52,7 +52,7 @@ CaseResult result(Verdict verdict, const std::string& name = "Hung") {
 }
 
 CaseResult judged(const std::string& text, CaseResult one) {
-  read(text).judge(one);
+  read(text).apply_to_result(one);
   return one;
 }
 
@@ -62,12 +62,12 @@ TEST(ExpectedFailures, FailureCountsAsExpected) {
   EXPECT_FALSE(one.failed());
   EXPECT_TRUE(one.counts_as_failure()) << "failure rates count it";
   EXPECT_EQ(one.expected, "loses a race (https://example.org/1)");
-  const Counts counts = count({one, result(Verdict::pass, "Kill")});
+  const VerdictCounts counts = count_results({one, result(Verdict::pass, "Kill")});
   EXPECT_EQ(summary_line(counts), "1 passed, 0 failed, 0 skipped, 1 failed as expected");
   RunResult run;
   run.cases = {one};
-  EXPECT_THAT(ktap(run), HasSubstr("not ok 1 Hung # TODO loses a race (https://example.org/1)\n"));
-  EXPECT_THAT(ktap(run), HasSubstr("\nok 1 Fencing\n")) << "the suite did not fail";
+  EXPECT_THAT(results_as_ktap(run), HasSubstr("not ok 1 Hung # TODO loses a race (https://example.org/1)\n"));
+  EXPECT_THAT(results_as_ktap(run), HasSubstr("\nok 1 Fencing\n")) << "the suite did not fail";
   EXPECT_THAT(junit_xml(run), HasSubstr("<skipped message=\"expected to fail: loses a race"));
   EXPECT_THAT(junit_xml(run), HasSubstr("failures=\"0\" errors=\"0\" skipped=\"1\""));
   EXPECT_THAT(junit_xml(run), HasSubstr("what it said")) << "the report still has the failure";
@@ -79,17 +79,17 @@ TEST(ExpectedFailures, UnexpectedPassFailsTheRun) {
   EXPECT_FALSE(one.failed_as_expected());
   EXPECT_FALSE(one.counts_as_failure());
   EXPECT_THAT(one.reason(), HasSubstr(":1: passed, though expected to fail: remove the entry: loses a race"));
-  EXPECT_EQ(count({one}).failed, 1);
+  EXPECT_EQ(count_results({one}).failed, 1);
 }
 
 TEST(ExpectedFailures, RecognisesExpectedFailures) {
   const ExpectedFailures known =
       read(kEntry + std::string("verdict = \"what it said\"\nexpires = 2026-11-23\n"));
   CaseResult failed = result(Verdict::fail);
-  EXPECT_TRUE(known.as_expected(failed));
+  EXPECT_TRUE(known.is_expected_failure(failed));
   failed.messages = {{"node1 panicked", "", 0}};
-  EXPECT_FALSE(known.as_expected(failed));
-  EXPECT_FALSE(known.as_expected(result(Verdict::fail, "Kill")));
+  EXPECT_FALSE(known.is_expected_failure(failed));
+  EXPECT_FALSE(known.is_expected_failure(result(Verdict::fail, "Kill")));
 }
 
 TEST(ExpectedFailures, ExpiredEntryFailsTheRun) {
@@ -158,70 +158,70 @@ TEST(ExpectedFailures, KernelWithoutAFixMayReproduceItsBug) {
   bug.id = "race";
   bug.title = "loses a race";
   bug.case_name = "Fencing.Hung";
-  bug.symptom.verdict = "it s.id";
+  bug.symptom.finding_regex = "it s.id";
   ExpectedFailures known;
-  known.allow_bugs([&](const std::string& flavour) {
+  known.tolerate_unfixed_bugs([&](const std::string& flavour) {
     return ExpectedFailures::UnfixedBugs{flavour == "lab" ? std::vector{bug} : std::vector<Bug>()};
   });
   CaseResult one = result(Verdict::fail);
-  known.judge(one);
+  known.apply_to_result(one);
   EXPECT_EQ(one.expected, "loses a race (cases/bugs/race/bug.toml)");
   one = result(Verdict::pass);
-  known.judge(one);
+  known.apply_to_result(one);
   EXPECT_EQ(one, result(Verdict::pass)) << "the source may have a fix of its own";
-  EXPECT_FALSE(known.as_expected(result(Verdict::fail, "Kill")));
+  EXPECT_FALSE(known.is_expected_failure(result(Verdict::fail, "Kill")));
   one = result(Verdict::fail);
   one.flavour = "patched";
-  EXPECT_FALSE(known.as_expected(one));
+  EXPECT_FALSE(known.is_expected_failure(one));
   one = result(Verdict::fail);
   one.messages.push_back({"record 9 is lost"});
   one.messages.back().kind = FindingKind::audit;
-  EXPECT_FALSE(known.as_expected(one));
+  EXPECT_FALSE(known.is_expected_failure(one));
   one.messages.erase(one.messages.begin());
-  EXPECT_FALSE(known.as_expected(one));
+  EXPECT_FALSE(known.is_expected_failure(one));
 }
 
 Bug bug_with(const std::string& case_name, const std::string& verdict) {
   Bug bug;
   bug.id = "orphan";
   bug.case_name = case_name;
-  bug.symptom.verdict = verdict;
+  bug.symptom.finding_regex = verdict;
   return bug;
 }
 
 TEST(ExpectedFailures, BugAppliesToItsOtherCasesEvenIfTheyHaveAnEntry) {
   Bug bug = bug_with("Failover.Kill", "keep their space");
-  bug.other_cases = {"Fencing.H*"};
+  bug.other_affected_case_patterns = {"Fencing.H*"};
   const auto allow = [&](ExpectedFailures known) {
-    known.allow_bugs([&](const std::string&) { return ExpectedFailures::UnfixedBugs{{bug}}; });
+    known.tolerate_unfixed_bugs([&](const std::string&) { return ExpectedFailures::UnfixedBugs{{bug}}; });
     return known;
   };
   CaseResult one = result(Verdict::fail);
   one.messages.push_back({"deleted files keep their space", "", 0, FindingKind::audit});
-  EXPECT_FALSE(allow({}).as_expected(one));
-  EXPECT_TRUE(
-      allow(read(kEntry + std::string("expires = 2027-01-01\nverdict = \"it s.id\"\n"))).as_expected(one));
+  EXPECT_FALSE(allow({}).is_expected_failure(one));
+  EXPECT_TRUE(allow(read(kEntry + std::string("expires = 2027-01-01\nverdict = \"it s.id\"\n")))
+                  .is_expected_failure(one));
   one.messages.erase(one.messages.begin());
-  EXPECT_TRUE(allow({}).as_expected(one));
+  EXPECT_TRUE(allow({}).is_expected_failure(one));
 }
 
 TEST(ExpectedFailures, UncertainBugIsMentionedButTheCaseStillFails) {
   ExpectedFailures known;
-  known.allow_bugs([](const std::string&) {
+  known.tolerate_unfixed_bugs([](const std::string&) {
     return ExpectedFailures::UnfixedBugs{.uncertain = {bug_with("Fencing.Hung", "it s.id")}};
   });
   CaseResult one = result(Verdict::fail);
-  known.judge(one);
+  known.apply_to_result(one);
   EXPECT_TRUE(one.failed());
   EXPECT_THAT(one.messages.back().text, HasSubstr("cases/bugs/orphan/bug.toml"));
 }
 
 TEST(ExpectedFailures, ExemptCaseKeepsItsVerdict) {
   ExpectedFailures known = read(kEntry + std::string("expires = 2027-01-01\n"));
-  known.exempt([](const CaseResult&) { return true; });
+  known.set_exemption_predicate([](const CaseResult&) { return true; });
   CaseResult failed = result(Verdict::fail), passed = result(Verdict::pass);
-  known.judge(failed);
-  known.judge(passed);
+  known.apply_to_result(failed);
+  known.apply_to_result(passed);
   EXPECT_TRUE(failed.failed());
   EXPECT_THAT(failed.messages.back().text, HasSubstr("not excused"));
   EXPECT_EQ(passed, result(Verdict::pass));
@@ -236,7 +236,7 @@ TEST(ExpectedFailures, PackageVersionMustMatch) {
   EXPECT_TRUE(applies("ocfs2-tools<1.8.10"));
   EXPECT_FALSE(applies("ocfs2-tools < 1.8.7"));
   EXPECT_FALSE(applies("absent < 9"));
-  EXPECT_THAT(refusal_of([&] { applies("ocfs2-tools"); }), HasSubstr("write \"NAME < VERSION\""));
+  EXPECT_THAT(input_error_of([&] { applies("ocfs2-tools"); }), HasSubstr("write \"NAME < VERSION\""));
 }
 
 TEST(ExpectedFailures, ResultSurvivesAJsonRoundTrip) {
@@ -272,13 +272,14 @@ TEST(ExpectedFailures, ApplyToTestsOfAnExternalSuite) {
       file, {}, ExpectedFailures::Day{std::chrono::year{2026}, std::chrono::month{12}, std::chrono::day{1}},
       nullptr);
   const auto judged = [&](TestResult test) {
-    judge_test(test, kSuiteOfUser, "Demo", [&](CaseResult& one) { expected.judge(one); });
+    apply_expected_failures_to_test(test, kExternalSuiteName, "Demo",
+                                    [&](CaseResult& one) { expected.apply_to_result(one); });
     return test;
   };
-  EXPECT_EQ(judged({"link/1", TestResult::Outcome::fail, "got EPERM", "", {}}).known,
+  EXPECT_EQ(judged({"link/1", TestResult::Outcome::fail, "got EPERM", "", {}}).known_failure_reason,
             "by design (https://example.org/1)");
   const TestResult other = judged({"link/1", TestResult::Outcome::fail, "got EIO", "", {}});
-  EXPECT_EQ(other.known, "");
+  EXPECT_EQ(other.known_failure_reason, "");
   EXPECT_THAT(other.text, testing::HasSubstr("the known failure matches EPERM"));
   EXPECT_EQ(judged({"link/1", TestResult::Outcome::pass, "", "", {}}).outcome, TestResult::Outcome::fail)
       << "the entry is to go";

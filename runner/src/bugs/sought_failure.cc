@@ -12,7 +12,7 @@ namespace {
 /// Returns a failure signature that depends only on the symptom's patterns. All runs that match the symptom
 /// therefore compare equal, whatever other findings they have.
 FailureSignature symptom_signature(const Symptom& symptom) {
-  return {"symptom", symptom.verdict, symptom.console};
+  return {"symptom", symptom.finding_regex, symptom.console_regex};
 }
 
 bool has_finding(const std::vector<FailureSignature>& failures, const FindingId& id) {
@@ -23,8 +23,8 @@ bool has_finding(const std::vector<FailureSignature>& failures, const FindingId&
 /// Returns the signatures that a bisection could use as its target, given one failure, best first. Each
 /// finding of the failure yields two candidates: one with its location and text, and one with only its
 /// location, because some texts differ in every run. Findings that occur in `ignored` are left out.
-std::vector<FailureSignature> candidates_in(const FailureSignature& failure,
-                                            const std::vector<FailureSignature>& ignored) {
+std::vector<FailureSignature> candidate_target_signatures(const FailureSignature& failure,
+                                                          const std::vector<FailureSignature>& ignored) {
   if (failure.findings.empty()) return {failure};
   std::vector<FindingId> ids = failure.findings;
   std::erase_if(ids, [&](const FindingId& id) { return has_finding(ignored, id); });
@@ -43,33 +43,36 @@ std::vector<FailureSignature> candidates_in(const FailureSignature& failure,
 
 }  // namespace
 
-FailureSignature signature_by(const Symptom& symptom, const CaseResult& result, const fs::path& run_dir) {
-  return symptom_in(symptom, result, run_dir) ? symptom_signature(symptom) : signature_of(result);
+FailureSignature bisect_signature(const Symptom& symptom, const CaseResult& result, const fs::path& run_dir) {
+  return find_symptom(symptom, result, run_dir) ? symptom_signature(symptom) : signature_of(result);
 }
 
-std::optional<bool> SoughtFailure::is_in(const FailureSignature& seen) const {
-  if (shows_failure(seen, signature)) return true;
-  const auto is_background = [&](const FindingId& id) { return std::ranges::count(background, id) > 0; };
+std::optional<bool> TargetFailure::is_reproduced_by(const FailureSignature& seen) const {
+  if (matches_failure_signature(seen, signature)) return true;
+  const auto is_background = [&](const FindingId& id) {
+    return std::ranges::count(unrelated_findings, id) > 0;
+  };
   if (!seen.findings.empty() && std::ranges::all_of(seen.findings, is_background)) return false;
   return std::nullopt;
 }
 
-std::optional<SoughtFailure> sought_failure(const Symptom& symptom,
-                                            const std::vector<FailureSignature>& bad_end,
-                                            const std::vector<FailureSignature>& good_end) {
-  if (symptom != Symptom()) return SoughtFailure{symptom_signature(symptom)};
+std::optional<TargetFailure> choose_target_failure(const Symptom& symptom,
+                                                   const std::vector<FailureSignature>& bad_end,
+                                                   const std::vector<FailureSignature>& good_end) {
+  if (symptom != Symptom()) return TargetFailure{symptom_signature(symptom)};
   if (bad_end.empty()) return std::nullopt;
-  const bool has_finding_only_on_bad_end = std::ranges::any_of(
-      bad_end, [&](const FailureSignature& one) { return !candidates_in(one, good_end).empty(); });
+  const bool has_finding_only_on_bad_end = std::ranges::any_of(bad_end, [&](const FailureSignature& one) {
+    return !candidate_target_signatures(one, good_end).empty();
+  });
   const std::vector<FailureSignature> ignored =
       has_finding_only_on_bad_end ? good_end : std::vector<FailureSignature>();
-  SoughtFailure out;
+  TargetFailure out;
   int64_t max_count = 0;
-  for (auto at = bad_end.begin(); at != bad_end.end() && max_count < NoisyBisect::failures_before_search;
+  for (auto at = bad_end.begin(); at != bad_end.end() && max_count < NoisyBisect::kMinFailuresBeforeBisecting;
        ++at)
-    for (const FailureSignature& candidate : candidates_in(*at, ignored)) {
+    for (const FailureSignature& candidate : candidate_target_signatures(*at, ignored)) {
       const auto occurrences = std::count_if(bad_end.begin(), at + 1, [&](const FailureSignature& one) {
-        return shows_failure(one, candidate);
+        return matches_failure_signature(one, candidate);
       });
       if (occurrences <= max_count) continue;
       max_count = occurrences;
@@ -77,7 +80,8 @@ std::optional<SoughtFailure> sought_failure(const Symptom& symptom,
     }
   for (const FailureSignature& failure : bad_end)
     for (const FindingId& id : failure.findings)
-      if (shows_failure(failure, out.signature) && has_finding(good_end, id)) out.background.push_back(id);
+      if (matches_failure_signature(failure, out.signature) && has_finding(good_end, id))
+        out.unrelated_findings.push_back(id);
   return out;
 }
 

@@ -23,14 +23,14 @@ std::optional<std::string> first_matching_line(const std::string& text, const st
   constexpr size_t kMaxLineLength = 2000;
   for (std::string line : split_lines(text)) {
     if (!line.empty() && line.back() == '\r') line.pop_back();
-    if (line.size() <= kMaxLineLength && wanted.first(line)) return line;
+    if (line.size() <= kMaxLineLength && wanted.find_first(line)) return line;
   }
   return {};
 }
 
 /// Returns the line of the finding's text that matches `finding_regex`, or nullopt.
-std::optional<std::string> matching_line(const Finding& finding, const std::string& finding_regex) {
-  if (auto line = first_matching_line(text_without_step(finding), finding_regex)) return line;
+std::optional<std::string> finding_line_matching(const Finding& finding, const std::string& finding_regex) {
+  if (auto line = first_matching_line(text_without_step_suffix(finding), finding_regex)) return line;
   const bool is_step_itself = finding.kind == FindingKind::check || finding.kind == FindingKind::timeout ||
                               finding.kind == FindingKind::interval;
   // A finding's text names the step of the case in which the finding occurred. A pattern that matches only
@@ -44,12 +44,12 @@ std::optional<std::string> matching_line(const Finding& finding, const std::stri
   return {};
 }
 
-/// Returns whether the symptom explains `part`. split_by_damage() splits an fsck finding into one part per
-/// problem code; any other finding is its own only part.
-bool covers_part(const Symptom& symptom, const Finding& finding, const Finding& part) {
-  if (symptom.fsck.empty() || finding.audit != "fsck_clean")
-    return matching_line(finding, symptom.verdict).has_value();
-  return std::ranges::any_of(symptom.fsck,
+/// Returns whether the symptom explains `part`. split_by_fsck_problem_code() splits an fsck finding into one
+/// part per problem code; any other finding is its own only part.
+bool symptom_explains_damage(const Symptom& symptom, const Finding& finding, const Finding& part) {
+  if (symptom.fsck_codes.empty() || finding.audit != "fsck_clean")
+    return finding_line_matching(finding, symptom.finding_regex).has_value();
+  return std::ranges::any_of(symptom.fsck_codes,
                              [&](const std::string& code) { return id_of(part).what == "[" + code + "]"; });
 }
 
@@ -64,17 +64,17 @@ std::string pattern_error(const std::string& pattern) {
   }
 }
 
-std::optional<std::string> symptom_in(const Symptom& symptom, const CaseResult& result,
-                                      const fs::path& run_dir) {
+std::optional<std::string> find_symptom(const Symptom& symptom, const CaseResult& result,
+                                        const fs::path& run_dir) {
   if (result.verdict != Verdict::fail) return {};
   for (const Finding& finding : findings_of(result))
     if (finding.kind != FindingKind::note)
-      if (auto line = matching_line(finding, symptom.verdict)) return line;
+      if (auto line = finding_line_matching(finding, symptom.finding_regex)) return line;
   for (const CaseKernelReport& report : result.kernel_reports)
-    if (auto line = first_matching_line(report.text, symptom.console)) return line;
+    if (auto line = first_matching_line(report.text, symptom.console_regex)) return line;
   for (const Artefact& file : result.artefacts)
     if (file.path.ends_with(".console"))
-      if (auto line = first_matching_line(read_file_or_empty(run_dir / file.path), symptom.console))
+      if (auto line = first_matching_line(read_file_or_empty(run_dir / file.path), symptom.console_regex))
         return line;
   return {};
 }
@@ -84,13 +84,13 @@ std::vector<Finding> unexplained_findings(const std::vector<Symptom>& symptoms, 
   std::set<int> nodes_with_symptom;  // nodes with a kernel report that shows a symptom
   const auto is_known_report = [&](const Finding& finding, const std::vector<CaseKernelReport>& reports) {
     const int node = finding.nodes.empty() ? 0 : finding.nodes.front();
-    bool known =
-        any_symptom([&](const Symptom& one) { return matching_line(finding, one.verdict).has_value(); });
+    bool known = any_symptom(
+        [&](const Symptom& one) { return finding_line_matching(finding, one.finding_regex).has_value(); });
     for (const CaseKernelReport& report : reports)
       if (report.title == finding.seen && report.node == node)
         known = known || (report.kind == name_of(ReportKind::panic) && nodes_with_symptom.contains(node)) ||
                 any_symptom([&](const Symptom& one) {
-                  return first_matching_line(report.text, one.console).has_value();
+                  return first_matching_line(report.text, one.console_regex).has_value();
                 });
     if (known) nodes_with_symptom.insert(node);
     return known;
@@ -104,8 +104,8 @@ std::vector<Finding> unexplained_findings(const std::vector<Symptom>& symptoms, 
     if (finding.kind == FindingKind::kernel_report) {
       if (!is_known_report(finding, result.kernel_reports)) out.push_back(finding);
     } else if (finding.kind != FindingKind::note && !is_death_by_known_panic(finding)) {
-      for (const Finding& part : split_by_damage(finding))
-        if (!any_symptom([&](const Symptom& one) { return covers_part(one, finding, part); }))
+      for (const Finding& part : split_by_fsck_problem_code(finding))
+        if (!any_symptom([&](const Symptom& one) { return symptom_explains_damage(one, finding, part); }))
           out.push_back(part);
     }
   }

@@ -14,14 +14,14 @@ namespace o2lab {
 /// The patterns by which a bug is recognised in a run. At least one of the two regular expressions is set.
 struct Symptom {
   /// ECMAScript regular expression for a console line of any node; empty: consoles are not searched.
-  std::string console;
+  std::string console_regex;
   /// ECMAScript regular expression for a line in the text of a finding (the key `verdict` in TOML). For a
   /// failed check or a timeout, a match of only the name of the case's step is enough. For a kernel report, a
   /// node death or an audit finding, the expression must match more than the step name.
-  std::string verdict;
+  std::string finding_regex;
   /// The problem codes that fsck.ocfs2 reports for this bug, such as "INODE_COUNT". If the list is empty, an
   /// fsck finding that matches `finding_regex` is explained completely, whatever codes it contains.
-  std::vector<std::string> fsck = {};
+  std::vector<std::string> fsck_codes = {};
   bool operator==(const Symptom&) const = default;
 };
 
@@ -30,8 +30,8 @@ std::string pattern_error(const std::string& pattern);
 
 /// Returns the line of a failed case that matches the symptom, or nullopt. The console logs are read from
 /// `run_dir`.
-std::optional<std::string> symptom_in(const Symptom& symptom, const CaseResult& result,
-                                      const fs::path& run_dir);
+std::optional<std::string> find_symptom(const Symptom& symptom, const CaseResult& result,
+                                        const fs::path& run_dir);
 
 /// Returns the findings of a failed case that none of the symptoms explains, including kernel reports from
 /// retried attempts. A symptom explains findings that match Symptom::finding_regex, kernel reports that match

@@ -9,7 +9,7 @@
 namespace o2lab::symptom_test {
 
 bool explains(const Symptom& symptom, const CaseResult& result) {
-  return symptom_in(symptom, result, "/nowhere") && unexplained_findings({symptom}, result).empty();
+  return find_symptom(symptom, result, "/nowhere") && unexplained_findings({symptom}, result).empty();
 }
 
 bool explains_in_mkdir(const char* verdict, const Recording& what) {
@@ -82,7 +82,7 @@ TEST(Symptom, KernelReportOfARetriedAttemptStaysUnexplained) {
   result.retried_findings = first.messages;
   result.retried_reports = first.kernel_reports;
   EXPECT_TRUE(explains({"hung task", "to mount"}, result));
-  EXPECT_TRUE(symptom_in({"hung task", ""}, retried_attempts_of(result).value(), "/nowhere"));
+  EXPECT_TRUE(find_symptom({"hung task", ""}, result_of_retried_attempts(result).value(), "/nowhere"));
   EXPECT_FALSE(explains({"", "to mount"}, result));
   EXPECT_TRUE(explains({"", "to mount|hung task"}, result));
 }

@@ -21,12 +21,12 @@ namespace o2lab {
 
 namespace {
 
-std::vector<fs::path>& libraries() {
+std::vector<fs::path>& loaded_library_list() {
   static std::vector<fs::path> loaded;
   return loaded;
 }
 
-std::vector<fs::path> files_in(const fs::path& dir, const char* extension) {
+std::vector<fs::path> files_with_extension(const fs::path& dir, const char* extension) {
   std::vector<fs::path> out;
   std::error_code ignored;
   for (const fs::directory_entry& entry : fs::directory_iterator(dir, ignored))
@@ -35,8 +35,8 @@ std::vector<fs::path> files_in(const fs::path& dir, const char* extension) {
   return out;
 }
 
-std::vector<fs::path> sources_of(const fs::path& cases) {
-  std::vector<fs::path> out = files_in(cases, ".cc");
+std::vector<fs::path> case_source_files(const fs::path& cases) {
+  std::vector<fs::path> out = files_with_extension(cases, ".cc");
   std::error_code ignored;
   for (const fs::directory_entry& bug : fs::directory_iterator(cases / "bugs", ignored))
     if (fs::exists(bug.path() / "case.cc", ignored)) out.push_back(bug.path() / "case.cc");
@@ -46,20 +46,20 @@ std::vector<fs::path> sources_of(const fs::path& cases) {
 
 /// Identifies this build of the program. A case library works only with the build whose headers it was
 /// compiled against.
-std::string program_id() {
+std::string program_build_id() {
   struct stat info {};
   if (::stat("/proc/self/exe", &info) != 0) fail_errno("stat /proc/self/exe");
   return fmt::format("{} {} {}", info.st_size, info.st_mtim.tv_sec, info.st_mtim.tv_nsec);
 }
 
 /// Returns the compiler's first error line, which names the source file and line.
-std::string first_error(const std::string& output) {
+std::string first_compiler_error(const std::string& output) {
   for (const std::string& line : split_lines(output))
     if (contains(line, "error: ")) return line;
   return output.substr(0, output.find('\n'));
 }
 
-void compile(const fs::path& source, const fs::path& library, const fs::path& repository) {
+void compile_case_library(const fs::path& source, const fs::path& library, const fs::path& repository) {
   constexpr std::chrono::seconds kCompileTimeout = 10min;
   const TemporaryDir scratch(library.parent_path() / "work");
   const fs::path output = scratch.path() / "case.so";
@@ -70,20 +70,20 @@ void compile(const fs::path& source, const fs::path& library, const fs::path& re
   for (const char* include : {"runner/src", "", "cases", "runner/compat", "runner/compat/cases/bugs"})
     command.push_back("-I" + (repository / include).native());
   command.push_back(source.native());
-  const RunOutput compiled = run_program(command, Deadline::of_host(kCompileTimeout));
+  const ProgramResult compiled = run_program(command, Deadline::in_host_time(kCompileTimeout));
   if (!compiled.status.ok()) {
     const fs::path log = library.native() + ".log";
     write_file(log, compiled.out);
-    fail(ErrorKind::input, "{} (full compiler output: {})", first_error(compiled.out), log.native());
+    fail(ErrorKind::input, "{} (full compiler output: {})", first_compiler_error(compiled.out), log.native());
   }
   fs::rename(output, library);
 }
 
-void load(const fs::path& library, const std::string& source) {
+void load_case_library(const fs::path& library, const std::string& source) {
   const size_t before = all_cases().size();
   if (::dlopen(library.c_str(), RTLD_NOW | RTLD_LOCAL) == nullptr)
     fail(ErrorKind::input, "{}: cannot be loaded: {}", source, ::dlerror());
-  libraries().push_back(library);
+  loaded_library_list().push_back(library);
   const auto& cases = all_cases();
   for (size_t i = before; i < cases.size(); ++i)
     if (const RegisteredCase* first = find_case(cases[i].full_name()); first != &cases[i])
@@ -93,11 +93,11 @@ void load(const fs::path& library, const std::string& source) {
 
 }  // namespace
 
-void load_cases_of(const fs::path& cases, const fs::path& repository) {
-  const std::vector<fs::path> sources = sources_of(cases);
+void compile_and_load_cases(const fs::path& cases, const fs::path& repository) {
+  const std::vector<fs::path> sources = case_source_files(cases);
   if (sources.empty()) return;
-  std::string shared_inputs = program_id();
-  for (const fs::path& header : files_in(cases, ".h")) shared_inputs += read_file(header);
+  std::string shared_inputs = program_build_id();
+  for (const fs::path& header : files_with_extension(cases, ".h")) shared_inputs += read_file(header);
   const fs::path cache = cache_dir() / "cases";
   std::vector<fs::path> built;
   for (const fs::path& source : sources)
@@ -110,22 +110,22 @@ void load_cases_of(const fs::path& cases, const fs::path& repository) {
     fmt::print(stderr, "o2lab: compiling {}{}\n", sources[missing.front()].native(),
                missing.size() > 1 ? fmt::format(" and {} more", missing.size() - 1) : "");
   std::atomic<size_t> next = 0;
-  side_by_side(std::min<size_t>(missing.size(), std::thread::hardware_concurrency()), [&](size_t) {
+  run_in_parallel(std::min<size_t>(missing.size(), std::thread::hardware_concurrency()), [&](size_t) {
     for (size_t i = next++; i < missing.size(); i = next++)
-      compile(sources[missing[i]], built[missing[i]], repository);
+      compile_case_library(sources[missing[i]], built[missing[i]], repository);
   });
-  for (size_t i = 0; i < built.size(); ++i) load(built[i], sources[i].native());
+  for (size_t i = 0; i < built.size(); ++i) load_case_library(built[i], sources[i].native());
 }
 
 void load_cases_beside_program() {
   std::error_code error;
   const fs::path program = fs::read_symlink("/proc/self/exe", error);
-  for (const fs::path& library : files_in(program.parent_path() / "cases", ".so"))
-    load(library, library.native());
+  for (const fs::path& library : files_with_extension(program.parent_path() / "cases", ".so"))
+    load_case_library(library, library.native());
 }
 
 const std::vector<fs::path>& loaded_case_libraries() {
-  return libraries();
+  return loaded_library_list();
 }
 
 }  // namespace o2lab

@@ -11,7 +11,7 @@ namespace o2lab {
 
 /// Compiles the files NAME.cc and bugs/ID/case.cc in the directory `cases` if they have changed, and
 /// registers their cases. Throws ErrorKind::input with file and line if a file does not compile.
-void load_cases_of(const fs::path& cases, const fs::path& repository);
+void compile_and_load_cases(const fs::path& cases, const fs::path& repository);
 
 /// Registers the cases of all libraries in the directory cases/ next to the executable. Bundles and runs on
 /// remote hosts put their libraries there.

@@ -13,7 +13,7 @@ namespace o2lab {
 
 namespace {
 
-std::vector<RegisteredCase>& registry() {
+std::vector<RegisteredCase>& case_registry() {
   static std::vector<RegisteredCase> cases;
   return cases;
 }
@@ -24,7 +24,7 @@ const char* name_of(Selection selection) {
   return selection == Selection::ci ? "lab-test" : "nightly";
 }
 
-std::string topology_in(const CaseSpec& spec, const std::string& run_topology) {
+std::string effective_topology_name(const CaseSpec& spec, const std::string& run_topology) {
   if (!run_topology.empty()) {
     static const std::string kStack = "stack-";
     return spec.topology.starts_with(kStack) && has_topology(kStack + run_topology) ? kStack + run_topology
@@ -36,7 +36,7 @@ std::string topology_in(const CaseSpec& spec, const std::string& run_topology) {
 
 std::map<int, std::string> kernels_in(const CaseSpec& spec, const Topology& topology,
                                       const std::string& run_flavour) {
-  const std::string& rest = flavour_in(spec, run_flavour);
+  const std::string& rest = effective_flavour(spec, run_flavour);
   std::map<int, std::string> asked;
   for (size_t i = 0; i < topology.kernels.size(); ++i) asked[static_cast<int>(i) + 1] = topology.kernels[i];
   for (const auto& [node, kernel] : spec.kernels) asked[node] = kernel;
@@ -48,20 +48,20 @@ std::map<int, std::string> kernels_in(const CaseSpec& spec, const Topology& topo
   return out;
 }
 
-std::string stack_in(const CaseSpec& spec) {
+std::string effective_stack(const CaseSpec& spec) {
   if (!spec.stack.empty()) return spec.stack;
   if (has_pacemaker(spec.ready)) return "pacemaker";
   return spec.heartbeat_mode == HeartbeatMode::user ? "o2cb-user" : "o2cb";
 }
 
 bool begins_with_disk_heartbeat(const CaseSpec& spec) {
-  return stack_named(stack_in(spec)).o2cb == HeartbeatMode::disk &&
+  return stack_named(effective_stack(spec)).o2cb == HeartbeatMode::disk &&
          (spec.ready == Ready::heartbeat || spec.ready == Ready::mounted);
 }
 
 /// Returns the key by which the cases of a source file are sorted: "bugs/ID/case.cc" for the case of a bug,
 /// and the file name for any other case.
-static std::string sort_key_of(const fs::path& file) {
+static std::string case_file_sort_key(const fs::path& file) {
   const fs::path dir = file.parent_path();
   return dir.parent_path().filename() == "bugs" ? "bugs" / dir.filename() / file.filename() : file.filename();
 }
@@ -70,23 +70,23 @@ const std::vector<RegisteredCase>& all_cases() {
   // All shards must see the same order, however the source files were grouped for compilation. The sort key
   // ignores the subject directory, so moving a file does not change the order.
   [[maybe_unused]] static const bool sorted = [] {
-    std::stable_sort(registry().begin(), registry().end(),
+    std::stable_sort(case_registry().begin(), case_registry().end(),
                      [](const RegisteredCase& a, const RegisteredCase& b) {
-                       return sort_key_of(a.spec.file) < sort_key_of(b.spec.file);
+                       return case_file_sort_key(a.spec.file) < case_file_sort_key(b.spec.file);
                      });
     return true;
   }();
-  return registry();
+  return case_registry();
 }
 
 bool register_case(CaseSpec spec, CaseBody body, const std::vector<CaseOption>& options) {
   for (const CaseOption& option : options) option(spec);
   try {
-    if (!spec.stack.empty()) put_on_stack(spec, std::string(spec.stack), std::string(spec.file_system));
+    if (!spec.stack.empty()) set_case_stack(spec, std::string(spec.stack), std::string(spec.file_system));
   } catch (const Error&) {
     // Cases are registered before main() starts. An unknown stack name is reported when the case runs.
   }
-  registry().push_back({std::move(spec), body});
+  case_registry().push_back({std::move(spec), body});
   return true;
 }
 
@@ -106,7 +106,7 @@ const RegisteredCase* find_case(const std::string& full_name) {
   const auto found = std::find_if(all.begin(), all.end(),
                                   [&](const RegisteredCase& one) { return one.full_name() == full_name; });
   if (found != all.end()) return &*found;
-  std::optional<RegisteredCase> other = case_on_other_stack(full_name);
+  std::optional<RegisteredCase> other = find_case_variant(full_name);
   if (!other) return nullptr;
   // A case variant is kept in a separate map. Adding it to the registry could reallocate the registry's
   // vector and invalidate pointers that callers still hold.

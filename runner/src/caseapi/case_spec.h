@@ -48,7 +48,7 @@ struct CaseSpec {
   std::string extra_cmdline;           ///< appended to the kernel command line of every node
   FenceMethod fence_method = FenceMethod::reset;  ///< how the nodes fence themselves
   HeartbeatMode heartbeat_mode = HeartbeatMode::disk;
-  /// The cluster stack, if the case names one. Call stack_in() to get the stack that is in effect.
+  /// The cluster stack, if the case names one. Call effective_stack() to get the stack that is in effect.
   std::string stack;
   std::string file_system = "ocfs2";  ///< the file system on all volumes
   bool any_stack = false;             ///< --stack may select the case; see OnAnyStack()
@@ -72,30 +72,32 @@ struct CaseSpec {
 };
 
 /// Returns the kernel flavour that this case uses in a run whose flavour is `run_flavour`.
-inline const std::string& flavour_in(const CaseSpec& spec, const std::string& run_flavour) {
+inline const std::string& effective_flavour(const CaseSpec& spec, const std::string& run_flavour) {
   return spec.flavour.empty() || spec.also_on.count(run_flavour) > 0 ? run_flavour : spec.flavour;
 }
-//ALIAS /// The name of effective_flavour() in earlier releases.
-//ALIAS inline const std::string& flavour_in(const CaseSpec& spec, const std::string& flavour) {
-//ALIAS   return effective_flavour(spec, flavour);
-//ALIAS }
+/// The name of effective_flavour() in earlier releases.
+inline const std::string& flavour_in(const CaseSpec& spec, const std::string& flavour) {
+  return effective_flavour(spec, flavour);
+}
 
 /// Returns the name of the cluster stack of this case. That is CaseSpec::stack if it is set. Otherwise a
 /// Ready state with Pacemaker implies "pacemaker", user mode implies "o2cb-user", and the default is "o2cb".
-std::string stack_in(const CaseSpec& spec);
-//ALIAS /// The name of effective_stack() in earlier releases.
-//ALIAS inline std::string stack_in(const CaseSpec& spec) { return effective_stack(spec); }
+std::string effective_stack(const CaseSpec& spec);
+/// The name of effective_stack() in earlier releases.
+inline std::string stack_in(const CaseSpec& spec) {
+  return effective_stack(spec);
+}
 /// Returns whether disk heartbeat is running when the body of this case starts.
 bool begins_with_disk_heartbeat(const CaseSpec& spec);
 
 /// Returns the name or path of the topology of this case. `run_topology` is the run's --topology, which
 /// overrides the case's topology unless it is empty. A case whose own topology is named stack-… needs the
 /// guest image with corosync, so it gets "stack-" + `run_topology` if lab/ has that file.
-std::string topology_in(const CaseSpec& spec, const std::string& run_topology);
-//ALIAS /// The name of effective_topology_name() in earlier releases.
-//ALIAS inline std::string topology_in(const CaseSpec& spec, const std::string& topology) {
-//ALIAS   return effective_topology_name(spec, topology);
-//ALIAS }
+std::string effective_topology_name(const CaseSpec& spec, const std::string& run_topology);
+/// The name of effective_topology_name() in earlier releases.
+inline std::string topology_in(const CaseSpec& spec, const std::string& topology) {
+  return effective_topology_name(spec, topology);
+}
 
 /// Returns the kernels of the nodes that do not run the case's main kernel, by node number. KernelOf()
 /// overrides Topology::kernels.

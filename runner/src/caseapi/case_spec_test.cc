@@ -48,10 +48,11 @@ TEST(KernelsOfACase, AreStoredInTheResult) {
 TEST(TopologyOfACase, RunTopologyOverridesItButKeepsTheStackImage) {
   ::setenv("O2LAB_ROOT", (fs::path(O2LAB_TESTDATA) / "../..").c_str(), 1);
   const CaseSpec stack = spec_of({OnTopology("stack-three-node")});
-  EXPECT_EQ(topology_in(stack, ""), "stack-three-node");
-  EXPECT_EQ(topology_in(stack, "kernel-defaults"), "stack-kernel-defaults");
-  EXPECT_EQ(topology_in(stack, "one-node"), "one-node") << "lab/ has no stack-one-node";
-  EXPECT_EQ(topology_in(spec_of({OnTopology("five-node")}), "kernel-defaults"), "kernel-defaults");
+  EXPECT_EQ(effective_topology_name(stack, ""), "stack-three-node");
+  EXPECT_EQ(effective_topology_name(stack, "kernel-defaults"), "stack-kernel-defaults");
+  EXPECT_EQ(effective_topology_name(stack, "one-node"), "one-node") << "lab/ has no stack-one-node";
+  EXPECT_EQ(effective_topology_name(spec_of({OnTopology("five-node")}), "kernel-defaults"),
+            "kernel-defaults");
   ::unsetenv("O2LAB_ROOT");
 }
 

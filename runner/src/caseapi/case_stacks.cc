@@ -26,7 +26,7 @@ struct StackTarget {
     return "/" + stack + (file_system == kDefaultFileSystem ? "" : "_" + file_system);
   }
   bool is_default_for(const CaseSpec& spec) const {
-    return stack == stack_in(spec) && file_system == spec.file_system;
+    return stack == effective_stack(spec) && file_system == spec.file_system;
   }
 };
 
@@ -41,9 +41,9 @@ std::vector<StackTarget> all_stack_targets() {
 std::string incompatibility_reason(const CaseSpec& spec, const StackTarget& target) {
   if (target.is_default_for(spec)) return "";
   if (spec.nodes == 0 || contains(spec.name, "/")) return "the case sets up its own cluster";
-  if (target.stack != stack_in(spec) &&
-      (stack_in(spec) != "o2cb" || !stack_named(target.stack).runs_any_case))
-    return fmt::format("the case requires the stack {}", stack_in(spec));
+  if (target.stack != effective_stack(spec) &&
+      (effective_stack(spec) != "o2cb" || !stack_named(target.stack).runs_any_case))
+    return fmt::format("the case requires the stack {}", effective_stack(spec));
   if (target.file_system != spec.file_system && (spec.own_file_system_only || !spec.format.empty()))
     return fmt::format("the case requires the file system {}", spec.file_system);
   return "";
@@ -52,32 +52,32 @@ std::string incompatibility_reason(const CaseSpec& spec, const StackTarget& targ
 /// Returns whether running the case on another stack would add nothing. That holds if the case names its
 /// stack, tests an o2cb interface of the membership patch series, needs no stack, or reproduces a bug that
 /// was reported for one stack.
-bool stays_on_its_stack(const CaseSpec& spec) {
+bool is_stack_specific(const CaseSpec& spec) {
   const auto changes_o2cb = [](const std::string& part) {
-    return !part.empty() && part != series_part::kGeneralFixes;
+    return !part.empty() && part != series_part::kGeneralFixesPart;
   };
   return !spec.any_stack && (!spec.stack.empty() || changes_o2cb(spec.part) || changes_o2cb(spec.from_part) ||
                              spec.ready == Ready::booted || spec.reproduces_bug());
 }
 
-bool is_meant_for(const CaseSpec& spec, const StackTarget& target) {
+bool wildcards_select_case_on(const CaseSpec& spec, const StackTarget& target) {
   return incompatibility_reason(spec, target).empty() &&
-         (target.stack == stack_in(spec) || !stays_on_its_stack(spec));
+         (target.stack == effective_stack(spec) || !is_stack_specific(spec));
 }
 
-RegisteredCase variant_for(RegisteredCase one, const StackTarget& target) {
+RegisteredCase case_variant_for(RegisteredCase one, const StackTarget& target) {
   if (target.is_default_for(one.spec)) return one;
   // The variant drops the case's Part(), because the membership patch series changes only the stack o2cb.
   one.spec.part.clear();
   one.spec.name += target.suffix();
-  if (target.stack != stack_in(one.spec) && has_topology(one.spec.topology) &&
+  if (target.stack != effective_stack(one.spec) && has_topology(one.spec.topology) &&
       find_topology(one.spec.topology).image == "default")
     one.spec.topology.clear();
-  put_on_stack(one.spec, target.stack, target.file_system);
+  set_case_stack(one.spec, target.stack, target.file_system);
   return one;
 }
 
-void add_case(const RegisteredCase& one) {
+void register_case_if_new(const RegisteredCase& one) {
   const std::vector<RegisteredCase>& all = all_cases();
   const std::string name = one.full_name();
   if (std::none_of(all.begin(), all.end(),
@@ -108,22 +108,23 @@ std::vector<StackTarget> selected_targets(StackChoice& choice) {
 }
 
 /// Registers the case variants that patterns such as Fencing.*/dlm select.
-void add_cases_named_by(const std::vector<std::string>& patterns) {
+void register_variants_matching(const std::vector<std::string>& patterns) {
   // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): add_case() changes the original
   const std::vector<RegisteredCase> cases = all_cases();
   for (const std::string& pattern : patterns) {
     if (!contains(pattern, "/")) continue;
-    if (const auto one = case_on_other_stack(pattern)) add_case(*one);
+    if (const auto one = find_case_variant(pattern)) register_case_if_new(*one);
     for (const RegisteredCase& one : cases)
       for (const StackTarget& target : all_stack_targets())
-        if (is_meant_for(one.spec, target) && pattern_matches(pattern, one.full_name() + target.suffix()))
-          add_case(variant_for(one, target));
+        if (wildcards_select_case_on(one.spec, target) &&
+            wildcard_matches(pattern, one.full_name() + target.suffix()))
+          register_case_if_new(case_variant_for(one, target));
   }
 }
 
 }  // namespace
 
-void put_on_stack(CaseSpec& spec, const std::string& stack, const std::string& file_system) {
+void set_case_stack(CaseSpec& spec, const std::string& stack, const std::string& file_system) {
   if (const std::string error = stack_error(stack, file_system); !error.empty())
     fail(ErrorKind::input, "{}", error);
   const StackRow& row = stack_named(stack);
@@ -137,7 +138,7 @@ void put_on_stack(CaseSpec& spec, const std::string& stack, const std::string& f
 }
 
 void apply_stack_defaults(CaseSpec& spec) {
-  const StackRow& row = stack_named(stack_in(spec));
+  const StackRow& row = stack_named(effective_stack(spec));
   spec.heartbeat_mode = row.o2cb.value_or(HeartbeatMode::disk);
   if (spec.ready == Ready::mounted) spec.ready = row.mounted;
   if (std::string_view(row.image) != "default" && spec.topology.empty())
@@ -145,10 +146,10 @@ void apply_stack_defaults(CaseSpec& spec) {
 }
 
 Topology topology_of_case(const CaseSpec& spec, const std::string& run_topology) {
-  Topology topology = find_topology(topology_in(spec, run_topology));
+  Topology topology = find_topology(effective_topology_name(spec, run_topology));
   topology.fence_method = spec.fence_method;
   topology.heartbeat_mode = spec.heartbeat_mode;
-  topology.stack = stack_in(spec);
+  topology.stack = effective_stack(spec);
   topology.file_system = spec.file_system;
   if (!spec.dlm_protocol.empty()) topology.dlm_protocol = spec.dlm_protocol;
   if (!spec.format.empty()) topology.format = spec.format;
@@ -157,21 +158,21 @@ Topology topology_of_case(const CaseSpec& spec, const std::string& run_topology)
   return topology;
 }
 
-std::optional<RegisteredCase> case_on_other_stack(const std::string& name) {
+std::optional<RegisteredCase> find_case_variant(const std::string& name) {
   for (const StackTarget& target : all_stack_targets()) {
     if (!name.ends_with(target.suffix())) continue;
     const RegisteredCase* one = find_case(name.substr(0, name.size() - target.suffix().size()));
     if (one != nullptr && !target.is_default_for(one->spec) &&
         incompatibility_reason(one->spec, target).empty())
-      return variant_for(*one, target);
+      return case_variant_for(*one, target);
   }
   return std::nullopt;
 }
 
-std::vector<std::string> choose_stacks(StackChoice choice, const std::vector<std::string>& patterns,
-                                       bool nightly) {
+std::vector<std::string> select_case_variants(StackChoice choice, const std::vector<std::string>& patterns,
+                                              bool nightly) {
   if (choice.stacks.empty() && choice.file_systems.empty()) {
-    add_cases_named_by(patterns);
+    register_variants_matching(patterns);
     return patterns;
   }
   const bool names_file_system = !choice.file_systems.empty();
@@ -192,13 +193,14 @@ std::vector<std::string> choose_stacks(StackChoice choice, const std::vector<std
             named && !names_file_system && own.is_default_for(one.spec) ? own : requested;
         if (named && !incompatibility_reason(one.spec, target).empty()) {
           reason = incompatibility_reason(one.spec, target);
-        } else if (named || (is_meant_for(one.spec, target) && pattern_matches(pattern, one.full_name()))) {
+        } else if (named || (wildcards_select_case_on(one.spec, target) &&
+                             wildcard_matches(pattern, one.full_name()))) {
           if (!named && !nightly && one.spec.selection == Selection::nightly) {
             reason = "only nightly cases match on this stack: add --selection all";
             continue;
           }
-          const RegisteredCase variant = variant_for(one, target);
-          add_case(variant);
+          const RegisteredCase variant = case_variant_for(one, target);
+          register_case_if_new(variant);
           if (std::count(names.begin(), names.end(), variant.full_name()) == 0)
             names.push_back(variant.full_name());
           found = true;

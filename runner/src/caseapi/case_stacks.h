@@ -13,7 +13,7 @@ namespace o2lab {
 
 /// Sets the stack and file system of a case, then calls apply_stack_defaults(). Throws ErrorKind::input if
 /// the stack is unknown, cannot mount this file system, or lacks the case's Ready state.
-void put_on_stack(CaseSpec& spec, const std::string& stack, const std::string& file_system);
+void set_case_stack(CaseSpec& spec, const std::string& stack, const std::string& file_system);
 
 /// Sets the fields of `spec` that follow from its cluster stack: the heartbeat mode, the Ready state in which
 /// that stack has the volumes mounted, and the topology unless the case names one.
@@ -25,7 +25,7 @@ Topology topology_of_case(const CaseSpec& spec, const std::string& run_topology)
 
 /// Returns the variant of a registered case that `name` denotes, such as Suite.Name/dlm, or nothing if there
 /// is no such variant.
-std::optional<RegisteredCase> case_on_other_stack(const std::string& name);
+std::optional<RegisteredCase> find_case_variant(const std::string& name);
 
 /// The values of --stack and --fs.
 struct StackChoice {
@@ -38,7 +38,7 @@ struct StackChoice {
 /// cases. A wildcard pattern selects only cases that are meant for the stack. A full name selects any case
 /// that can run on it. `nightly` lets wildcards select Nightly() cases. Throws ErrorKind::input if a pattern
 /// selects nothing.
-std::vector<std::string> choose_stacks(StackChoice choice, const std::vector<std::string>& patterns,
-                                       bool nightly);
+std::vector<std::string> select_case_variants(StackChoice choice, const std::vector<std::string>& patterns,
+                                              bool nightly);
 
 }  // namespace o2lab

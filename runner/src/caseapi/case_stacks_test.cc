@@ -31,7 +31,7 @@ class ChooseStacks : public testing::Test {
   }
   static std::string refusal(const StackChoice& choice, const std::string& pattern, bool nightly = true) {
     try {
-      choose_stacks(choice, {pattern}, nightly);
+      select_case_variants(choice, {pattern}, nightly);
     } catch (const Error& error) {
       return error.what();
     }
@@ -40,16 +40,18 @@ class ChooseStacks : public testing::Test {
 };
 
 TEST_F(ChooseStacks, WildcardSelectsTheCasesMeantForEachStackAndFileSystem) {
-  EXPECT_THAT(choose_stacks({{"o2cb", "dlm"}, {"ocfs2", "gfs2"}}, {"OnStacks.*"}, true),
+  EXPECT_THAT(select_case_variants({{"o2cb", "dlm"}, {"ocfs2", "gfs2"}}, {"OnStacks.*"}, true),
               ElementsAre("OnStacks.Any", "OnStacks.Format", "OnStacks.O2cb", "OnStacks.Series",
                           "OnStacks.Booted", "OnStacks.Any/dlm", "OnStacks.Format/dlm", "OnStacks.Own",
                           "OnStacks.Any/dlm_gfs2", "OnStacks.Own/dlm_gfs2"));
-  EXPECT_THAT(choose_stacks({{}, {"gfs2"}}, {"OnStacks.*"}, false), ElementsAre("OnStacks.Any/dlm_gfs2"));
-  EXPECT_THAT(choose_stacks({{"o2cb-user"}, {}}, {"OnStacks.*"}, false), ElementsAre("OnStacks.User"));
+  EXPECT_THAT(select_case_variants({{}, {"gfs2"}}, {"OnStacks.*"}, false),
+              ElementsAre("OnStacks.Any/dlm_gfs2"));
+  EXPECT_THAT(select_case_variants({{"o2cb-user"}, {}}, {"OnStacks.*"}, false), ElementsAre("OnStacks.User"));
 }
 
 TEST_F(ChooseStacks, FullNameSelectsAnyCompatibleCase) {
-  EXPECT_THAT(choose_stacks({{"dlm"}, {}}, {"OnStacks.O2cb"}, false), ElementsAre("OnStacks.O2cb/dlm"));
+  EXPECT_THAT(select_case_variants({{"dlm"}, {}}, {"OnStacks.O2cb"}, false),
+              ElementsAre("OnStacks.O2cb/dlm"));
   EXPECT_EQ(refusal({{"dlm"}, {}}, "OnStacks.User"), "OnStacks.User: the case requires the stack o2cb-user");
   EXPECT_EQ(refusal({{"o2cb"}, {}}, "OnStacks.Own"), "OnStacks.Own: the case requires the stack dlm");
   EXPECT_EQ(refusal({{}, {"gfs2"}}, "OnStacks.Format"),
@@ -63,7 +65,8 @@ TEST_F(ChooseStacks, BugCaseStaysOnItsStackUnlessMarkedOnAnyStack) {
   register_case(spec, nullptr, {});
   spec.name = "OnStacksAny";
   register_case(spec, nullptr, {OnAnyStack()});
-  EXPECT_THAT(choose_stacks({{"dlm"}, {}}, {"Bug.OnStacks*"}, true), ElementsAre("Bug.OnStacksAny/dlm"));
+  EXPECT_THAT(select_case_variants({{"dlm"}, {}}, {"Bug.OnStacks*"}, true),
+              ElementsAre("Bug.OnStacksAny/dlm"));
 }
 
 TEST_F(ChooseStacks, RejectsUnknownOrIncompatibleChoices) {
@@ -77,7 +80,7 @@ TEST_F(ChooseStacks, RejectsUnknownOrIncompatibleChoices) {
 TEST_F(ChooseStacks, FindCaseResolvesAStackSuffix) {
   const RegisteredCase* five = find_case("OnStacks.Format/dlm");
   ASSERT_NE(five, nullptr);
-  EXPECT_EQ(stack_in(five->spec), "dlm");
+  EXPECT_EQ(effective_stack(five->spec), "dlm");
   EXPECT_EQ(five->spec.topology, "stack-five-node");
   EXPECT_FALSE(begins_with_disk_heartbeat(five->spec));
   EXPECT_EQ(find_case("OnStacks.Any/dlm_gfs2")->spec.part, "");
@@ -89,8 +92,8 @@ TEST(StackDefaults, FollowFromEachWayToDeclareTheStack) {
     CaseSpec spec;
     for (const CaseOption& option : options) option(spec);
     apply_stack_defaults(spec);
-    return fmt::format("{} {} {} [{}]", stack_in(spec), name_of(spec.heartbeat_mode), name_of(spec.ready),
-                       spec.topology);
+    return fmt::format("{} {} {} [{}]", effective_stack(spec), name_of(spec.heartbeat_mode),
+                       name_of(spec.ready), spec.topology);
   };
   EXPECT_EQ(resolved({}), "o2cb disk mounted []");
   EXPECT_EQ(resolved({UserMode()}), "o2cb-user user mounted []");

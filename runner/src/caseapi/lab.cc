@@ -13,7 +13,7 @@ namespace o2lab {
 namespace {
 
 /// Returns the fields of the event that records an expected node death.
-nlohmann::json expected(Cause cause, Window window) {
+nlohmann::json expected_death_fields(Cause cause, Window window) {
   return {{"cause", name_of(cause)},
           {"from_ns", Duration(window.not_before).count()},
           {"to_ns", Duration(window.within).count()}};
@@ -40,12 +40,12 @@ void Undo::now() {
 
 Undo Lab::fault_guard(std::function<void()> undo) {
   const auto capture_state_then_undo = [this, undo = std::move(undo)] {
-    hub_.letting_go();
+    hub_.before_release();
     undo();
   };
   return Undo(capture_state_then_undo, [this](const std::exception& error) {
     // Cluster::heal() removes any remaining fault after the case, so this handler only records the failure.
-    events_.add(0, event_type::kUndoFailed, {{"error", error.what()}});
+    events_.add(0, event_type::kFaultRemovalFailed, {{"error", error.what()}});
     const auto* known = dynamic_cast<const Error*>(&error);
     if (known != nullptr && known->kind() == ErrorKind::node_gone) return;
     record_.fail(FailureClass::infra, fmt::format("a fault could not be undone: {}", error.what()));
@@ -53,27 +53,27 @@ Undo Lab::fault_guard(std::function<void()> undo) {
 }
 
 ExpectedFence ExpectedFence::or_by(Cause cause) && {
-  lab_->oracle().or_by(index_, cause);
+  lab_->oracle().allow_cause(expectation_index_, cause);
   return std::move(*this);
 }
 
 Death ExpectedFence::wait() {
-  const auto before = lab_->oracle().expectation(index_);
+  const auto before = lab_->oracle().expectation(expectation_index_);
   const Duration limit = before.since + before.window.within + 15s - Clock::now();
   try {
-    lab_->wait_until(fmt::format("the end of {} by {}", interval_, name_of(before.cause)), limit, [&] {
-      const auto expectation = lab_->oracle().expectation(index_);
-      return Seen{expectation.met.has_value(), "it still runs"};
+    lab_->wait_until(fmt::format("the end of {} by {}", interval_name_, name_of(before.cause)), limit, [&] {
+      const auto expectation = lab_->oracle().expectation(expectation_index_);
+      return PredicateResult{expectation.met.has_value(), "it still runs"};
     });
   } catch (const Error& error) {
     if (error.kind() == ErrorKind::timeout) {
       lab_->record().fail(FailureClass::timeout,
-                          FenceOracle::missing(lab_->oracle().expectation(index_), error.what()));
-      lab_->oracle().mark_reported(index_);
+                          FenceOracle::missing(lab_->oracle().expectation(expectation_index_), error.what()));
+      lab_->oracle().mark_reported(expectation_index_);
     }
     throw;
   }
-  const auto expectation = lab_->oracle().expectation(index_);
+  const auto expectation = lab_->oracle().expectation(expectation_index_);
   const Death& death = *expectation.met;
   lab_->interval(fmt::format("node{}: fault to {} reset", death.node, name_of(expectation.cause)),
                  death.at - expectation.since, expectation.window);
@@ -93,9 +93,9 @@ Lab::Lab(const CaseSpec& spec, Cluster& cluster, O2cb& o2cb, WaitHub& hub, Event
       events_(events),
       oracle_(oracle),
       record_(record),
-      no_faults_(no_faults),
+      faults_disabled_(no_faults),
       seed_(seed),
-      replayed_(replayed) {}
+      replayed_schedule_(replayed) {}
 
 O2cb& Lab::o2cb() {
   if (!has_o2cb())
@@ -105,7 +105,8 @@ O2cb& Lab::o2cb() {
 }
 
 Schedule Lab::make_schedule(int rounds) {
-  Schedule schedule = replayed_ != nullptr ? *replayed_ : o2lab::make_schedule(seed_, spec_.nodes, rounds);
+  Schedule schedule =
+      replayed_schedule_ != nullptr ? *replayed_schedule_ : o2lab::make_schedule(seed_, spec_.nodes, rounds);
   if (schedule.nodes != spec_.nodes)
     fail(ErrorKind::input, "the schedule is for {} nodes, but {}.{} has {}", schedule.nodes, spec_.suite,
          spec_.name, spec_.nodes);
@@ -126,12 +127,12 @@ void Lab::step(const std::string& text) {
 }
 
 ExpectedFence Lab::expect_fence(Node& node, Cause cause, Window window) {
-  events_.add(node.number(), event_type::kExpectedDeath, expected(cause, window));
+  events_.add(node.number(), event_type::kExpectedDeath, expected_death_fields(cause, window));
   return ExpectedFence(this, oracle_.expect(node.number(), cause, window, Clock::now()), node.name());
 }
 
 void Lab::expect_fence_of_one(const NodeSet& nodes, Cause cause, Window window) {
-  nlohmann::json fields = expected(cause, window);
+  nlohmann::json fields = expected_death_fields(cause, window);
   fields["one_of"] = nodes;
   for (const int number : nodes) events_.add(number, event_type::kExpectedDeath, fields);
   oracle_.expect_one_of(nodes, cause, window, Clock::now());
@@ -143,7 +144,7 @@ TimePoint Lab::kill(Node& node) {
 
 TimePoint Lab::kill(const std::vector<Node*>& nodes) {
   const TimePoint at = Clock::now();
-  if (no_faults_) return at;
+  if (faults_disabled_) return at;
   for (const Node* node : nodes) {
     oracle_.expect(node->number(), Cause::host_power, within(30s), at);
     events_.add(node->number(), event_type::kPowerCut);
@@ -155,7 +156,7 @@ TimePoint Lab::kill(const std::vector<Node*>& nodes) {
 WriteCache::Loss Lab::cut_power(double probability) {
   kill(survivors());
   WriteCache::Loss sum;
-  if (no_faults_) return sum;
+  if (faults_disabled_) return sum;
   int disk = 0;
   for (const WriteCache::Loss& loss : cluster_.cut_disk_power(probability, seed_)) {
     events_.add(0, event_type::kDiskPowerCut,
@@ -187,7 +188,7 @@ void Lab::restart_upgraded(Node& node) {
 }
 
 Undo Lab::hang_disk(Node& node, int volume) {
-  if (no_faults_) return Undo(nullptr);
+  if (faults_disabled_) return Undo(nullptr);
   if (begins_with_disk_heartbeat(spec_)) {
     wait_heartbeat_write(node, volume);
     oracle_.restart_window(node.number());
@@ -196,7 +197,7 @@ Undo Lab::hang_disk(Node& node, int volume) {
 }
 
 Undo Lab::fault_disk(const std::vector<Node*>& nodes, const DiskFault& requested) {
-  if (no_faults_) return Undo(nullptr);
+  if (faults_disabled_) return Undo(nullptr);
   DiskFault fault = requested;
   if (!has_o2cb() && fault.range == DiskFault::Range::but_heartbeat) fault.range = DiskFault::Range::all;
   if (!has_o2cb() && fault.range != DiskFault::Range::all)
@@ -207,7 +208,7 @@ Undo Lab::fault_disk(const std::vector<Node*>& nodes, const DiskFault& requested
       fault.range == DiskFault::Range::all ? HeartbeatRegion{} : heartbeat_region(fault.volume);
   std::vector<std::pair<int, int>> rules;
   for (const Node* node : nodes) {
-    if (row_of(fault.rule.action).effect == DiskAction::Effect::fails)
+    if (action_info(fault.rule.action).effect == DiskAction::Effect::fails)
       record_.expect_io_errors(node->number());
     // A separate seed per node and volume gives each disk path its own jitter.
     const uint64_t seed = seed_ + static_cast<uint64_t>(node->number() * 16 + fault.volume);
@@ -220,9 +221,9 @@ Undo Lab::fault_disk(const std::vector<Node*>& nodes, const DiskFault& requested
   });
 }
 
-Undo Lab::set_links(const std::vector<std::pair<int, int>>& links, const LinkPolicy& requested) {
+Undo Lab::apply_link_policy(const std::vector<std::pair<int, int>>& links, const LinkPolicy& requested) {
   static_assert(LinkPolicy{}.port == o2cb_script::kPort);
-  if (no_faults_) return Undo(nullptr);
+  if (faults_disabled_) return Undo(nullptr);
   LinkPolicy policy = requested;
   if (policy.port == LinkPolicy{}.port) policy.port = stack_of(topology()).port;
   cluster_.network().set_seed(seed_);
@@ -245,7 +246,7 @@ Undo Lab::cut_one_way(const NodeSet& from, const NodeSet& to) {
 }
 
 Undo Lab::reset_connections(int from, int to) {
-  return set_links({{from, to}}, {.reset = true});
+  return apply_link_policy({{from, to}}, {.reset = true});
 }
 
 Undo Lab::degrade(const NodeSet& from, const NodeSet& to, const LinkPolicy& policy) {
@@ -253,7 +254,7 @@ Undo Lab::degrade(const NodeSet& from, const NodeSet& to, const LinkPolicy& poli
   for (const int a : from)
     for (const int b : to)
       if (a != b) links.emplace_back(a, b);
-  return set_links(links, policy);
+  return apply_link_policy(links, policy);
 }
 
 Undo Lab::degrade_both_ways(const NodeSet& one, const NodeSet& other, const LinkPolicy& policy) {
@@ -262,7 +263,7 @@ Undo Lab::degrade_both_ways(const NodeSet& one, const NodeSet& other, const Link
   for (const int a : one)
     for (const int b : other)
       if (a != b) links.insert({{a, b}, {b, a}});
-  return set_links({links.begin(), links.end()}, policy);
+  return apply_link_policy({links.begin(), links.end()}, policy);
 }
 
 void Lab::add_nodes(Node& on, int first, int last) {
@@ -282,20 +283,20 @@ Event Lab::wait_event(const std::string& what, size_t position, Duration limit,
   hub_.wait(what, Deadline::in(limit), [&] {
     const std::vector<Event> events = events_.since(position, wanted);
     if (!events.empty()) found = events.front();
-    return Seen{found.has_value(), "no such event"};
+    return PredicateResult{found.has_value(), "no such event"};
   });
   return *found;
 }
 
 void Lab::let_pass(const std::string& why, Duration time) {
   step(why);
-  pass_time(hub_, why, Clock::now() + time);
+  sleep_interruptibly_until(hub_, why, Clock::now() + time);
 }
 
 void Lab::interval(const std::string& name, Duration measured, Window window) {
   const Interval interval = make_interval(name, measured, window.not_before, window.within);
   record_.interval(interval);
-  events_.add(0, event_type::kCaseInterval,
+  events_.add(0, event_type::kIntervalMeasured,
               {{"name", name}, {"seconds", to_seconds(measured)}, {"ok", interval.ok}});
   if (interval.ok) return;
   Finding finding;
@@ -334,12 +335,12 @@ std::vector<HeartbeatWrite> Lab::heartbeat_writes_of(Node& node, int volume) {
 
 std::unique_ptr<Appender> Lab::append(Node& node, const std::string& file, Duration pause) {
   auto writer =
-      std::make_unique<Appender>(node, hub_, file, pause > Duration::zero() ? pause : usual_pause());
+      std::make_unique<Appender>(node, hub_, file, pause > Duration::zero() ? pause : default_write_pause());
   record_.add_acked(writer->acked());
   return writer;
 }
 
-Duration Lab::usual_pause() const {
+Duration Lab::default_write_pause() const {
   // With corosync the nodes are rarely idle, so the lab can hardly fast-forward its clock. A longer pause
   // between writes would save no time there, and a fixed pause is used.
   return has_o2cb() ? std::max<Duration>(100ms, topology().dead_time() / 160) : 200ms;
@@ -352,12 +353,12 @@ std::unique_ptr<FileLock> Lab::lock(Node& node, const std::string& file, LockKin
 void Lab::check_appended(Node& reader, const Appender& writer) {
   const RecordCheck check = check_records(reader, writer.file(), writer.node());
   if (check.clean && check.last >= writer.acknowledged()) return;
-  fail_by_data(fmt::format(
+  fail_with_data_corruption(fmt::format(
       "{} as {} reads it: record {} was acknowledged to node {}, the last one there is {}: {}", writer.file(),
       reader.name(), writer.acknowledged(), writer.node(), check.last, check.text));
 }
 
-void Lab::fail_by_data(const std::string& text) {
+void Lab::fail_with_data_corruption(const std::string& text) {
   Finding finding{text};
   finding.kind = FindingKind::check;
   finding.of_data = true;
@@ -380,7 +381,7 @@ void Lab::wait_heartbeat_write(Node& node, int volume) {
   const TimePoint since = Clock::now();
   const auto beat_after = [&](TimePoint from) {
     return [&, from](const Event& event) {
-      return event.node == node.number() && volume_of_beat(event) == volume && event.at > from;
+      return event.node == node.number() && volume_of_heartbeat_event(event) == volume && event.at > from;
     };
   };
   // A node has no heartbeat trace events if the case loaded its modules itself.
@@ -393,7 +394,7 @@ void Lab::wait_heartbeat_write(Node& node, int volume) {
     // count as a new heartbeat.
     for (const DiskRequest& request : log.requests())
       if (request.at > since && is_heartbeat_write(request, region, node.number())) written = request.at;
-    return Seen{written.has_value(), "none yet"};
+    return PredicateResult{written.has_value(), "none yet"};
   });
   if (!traced) return;
   // Also wait until the node has seen the write complete. If it were frozen earlier, its write timeout would

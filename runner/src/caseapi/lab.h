@@ -36,7 +36,7 @@ class Lab;
 class ExpectedFence {
  public:
   ExpectedFence(Lab* lab, size_t index, std::string interval)
-      : lab_(lab), index_(index), interval_(std::move(interval)) {}
+      : lab_(lab), expectation_index_(index), interval_name_(std::move(interval)) {}
   /// Accepts `cause` as a second valid cause of the node's death. Use it when two timeouts race.
   ExpectedFence or_by(Cause cause) &&;
   /// Waits for the node to die, checks the time against the window and records the latency. Throws
@@ -46,8 +46,8 @@ class ExpectedFence {
 
  private:
   Lab* lab_;
-  size_t index_;
-  std::string interval_;
+  size_t expectation_index_;
+  std::string interval_name_;
 };
 
 /// A scope guard for a fault. The destructor removes the fault, and now() removes it earlier.
@@ -165,7 +165,7 @@ class Lab {
   /// Applies `policy` (delay, loss, rate limit, …) to a list of one-way links until the guard is destroyed.
   /// Each link is a pair of node numbers, {from, to}.
   [[nodiscard]] Undo degrade_links(const std::vector<std::pair<int, int>>& links, const LinkPolicy& policy) {
-    return set_links(links, policy);
+    return apply_link_policy(links, policy);
   }
 
   // The following faults affect a whole node; see fault/node_fault.h. If a fault will kill the node, call
@@ -234,9 +234,9 @@ class Lab {
 
   /// Fails the case for lost or corrupted data. Unlike a timing failure, this failure stands even if a retry
   /// on a slower clock passes.
-  void fail_by_data(const std::string& text);
-  //ALIAS /// The name of fail_with_data_corruption() in earlier releases.
-  //ALIAS void fail_by_data(const std::string& text) { fail_with_data_corruption(text); }
+  void fail_with_data_corruption(const std::string& text);
+  /// The name of fail_with_data_corruption() in earlier releases.
+  void fail_by_data(const std::string& text) { fail_with_data_corruption(text); }
   /// Fails the case unless `reader` sees every record that was acknowledged to `writer`, intact and exactly
   /// once.
   void check_appended(Node& reader, const Appender& writer);
@@ -249,13 +249,13 @@ class Lab {
   void wait_heartbeat_write(Node& node, int volume = 0);
 
   /// Starts a writer on `node` that appends numbered records to `file`, and syncs each record before
-  /// acknowledging it. `pause` is the delay between records and defaults to usual_pause(). Under TCG a writer
-  /// uses 6 % of a host CPU with a pause of 100 ms, and 22 % with 20 ms.
+  /// acknowledging it. `pause` is the delay between records and defaults to default_write_pause(). Under TCG
+  /// a writer uses 6 % of a host CPU with a pause of 100 ms, and 22 % with 20 ms.
   std::unique_ptr<Appender> append(Node& node, const std::string& file, Duration pause = {});
   /// Returns the default delay between two writes of an Appender. The delay grows with the o2cb timeouts,
   /// because the lab can fast-forward its clock only while the nodes are idle.
-  Duration usual_pause() const;
-  //ALIAS Duration usual_pause() const { return default_write_pause(); }  ///< name in earlier releases
+  Duration default_write_pause() const;
+  Duration usual_pause() const { return default_write_pause(); }  ///< name in earlier releases
 
   /// Starts threads on these nodes that run several kinds of write operations on a volume. The host records
   /// every operation (workload/operation_log.h). The threads run until stop() is called or the object is
@@ -269,7 +269,7 @@ class Lab {
   /// Returns a scope guard that calls `undo` to remove a fault. If `undo` throws, the case fails, unless
   /// `undo` failed because the node is down.
   Undo fault_guard(std::function<void()> undo);
-  Undo set_links(const std::vector<std::pair<int, int>>& links, const LinkPolicy& policy);
+  Undo apply_link_policy(const std::vector<std::pair<int, int>>& links, const LinkPolicy& policy);
 
   const CaseSpec& spec_;
   Cluster& cluster_;
@@ -279,9 +279,9 @@ class Lab {
   EventLog& events_;
   FenceOracle& oracle_;
   CaseRecord& record_;
-  const bool no_faults_;
+  const bool faults_disabled_;
   const uint64_t seed_;
-  const Schedule* const replayed_;
+  const Schedule* const replayed_schedule_;
   LinkFaults link_faults_{[this](int from, int to, const LinkPolicy& policy) {
     cluster_.network().set_policy(from, to, policy);
   }};

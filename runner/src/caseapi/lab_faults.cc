@@ -7,13 +7,13 @@
 namespace o2lab {
 
 Undo Lab::pause(Node& node) {
-  if (no_faults_) return Undo(nullptr);
+  if (faults_disabled_) return Undo(nullptr);
   node_fault::pause(node, events_);
   return fault_guard([this, &node] { node_fault::resume(node, events_); });
 }
 
 Undo Lab::slow_cpu(Node& node, int percent) {
-  if (no_faults_) return Undo(nullptr);
+  if (faults_disabled_) return Undo(nullptr);
   const auto throttle = std::make_shared<std::unique_ptr<CpuThrottle>>(
       std::make_unique<CpuThrottle>(node.domain().pid(), percent));
   const nlohmann::json fields{{"percent", percent}};
@@ -25,15 +25,15 @@ Undo Lab::slow_cpu(Node& node, int percent) {
 }
 
 Undo Lab::take_memory(Node& node, int left_mib) {
-  if (no_faults_) return Undo(nullptr);
-  node_fault::take_memory(node, left_mib, events_);
+  if (faults_disabled_) return Undo(nullptr);
+  node_fault::exhaust_memory(node, left_mib, events_);
   return fault_guard([this, &node, left_mib, incarnation = node.incarnation()] {
-    if (node.incarnation() == incarnation) node_fault::give_memory(node, left_mib, events_);
+    if (node.incarnation() == incarnation) node_fault::release_memory(node, left_mib, events_);
   });
 }
 
 Undo Lab::step_clock(Node& node, std::chrono::seconds by) {
-  if (no_faults_) return Undo(nullptr);
+  if (faults_disabled_) return Undo(nullptr);
   node_fault::step_clock(node, by, events_);
   // A reboot resets the clock, so step it back only if the node has not rebooted.
   return fault_guard([this, &node, by, incarnation = node.incarnation()] {
@@ -42,34 +42,34 @@ Undo Lab::step_clock(Node& node, std::chrono::seconds by) {
 }
 
 Undo Lab::drift_clock(Node& node, int percent) {
-  if (no_faults_) return Undo(nullptr);
+  if (faults_disabled_) return Undo(nullptr);
   node_fault::drift_clock(node, percent, events_);
   return fault_guard([this, &node] { node_fault::drift_clock(node, 0, events_); });
 }
 
 void Lab::crash(Node& node) {
-  if (!no_faults_) node_fault::crash(node, events_);
+  if (!faults_disabled_) node_fault::crash(node, events_);
 }
 
 void Lab::power_down(Node& node) {
-  if (!no_faults_) node_fault::power_down(node, events_);
+  if (!faults_disabled_) node_fault::power_down(node, events_);
 }
 
 void Lab::reboot(Node& node) {
-  if (!no_faults_) node_fault::reboot(node, events_);
+  if (!faults_disabled_) node_fault::reboot(node, events_);
 }
 
 void Lab::inject_nmi(Node& node) {
-  if (!no_faults_) node_fault::inject_nmi(node, events_);
+  if (!faults_disabled_) node_fault::inject_nmi(node, events_);
 }
 
 void Lab::signal(Node& node, const std::string& program, const std::string& signal) {
-  if (!no_faults_) node_fault::signal(node, program, signal, events_);
+  if (!faults_disabled_) node_fault::signal(node, program, signal, events_);
 }
 
 TimePoint Lab::reset(Node& node) {
   const TimePoint at = kill(node);
-  if (!no_faults_) restart(node);
+  if (!faults_disabled_) restart(node);
   return at;
 }
 

@@ -21,15 +21,16 @@ void Lab::check_history(History& history, const std::vector<Node*>& readers) {
   const std::vector<HistoryOp> ops = history.ops();
   const auto acknowledged =
       std::count_if(ops.begin(), ops.end(), [](const HistoryOp& op) { return op.ok(); });
-  events_.add(0, event_type::kCaseHistory,
+  events_.add(0, event_type::kOperationLogChecked,
               {{"operations", ops.size()}, {"acknowledged", acknowledged}, {"readers", readers.size()}});
   // A slow host can explain two kinds of violation: a failed operation, and writes of a dead node that the
   // host never learned about. These do not count as data corruption.
   const auto may_be_caused_by_slow_host = [&](HistoryViolation::Kind kind) {
     return kind == HistoryViolation::Kind::failed ||
-           (kind == HistoryViolation::Kind::changed_data && !history.broken_off().empty());
+           (kind == HistoryViolation::Kind::changed_data && !history.nodes_that_ended_early().empty());
   };
-  for (const HistoryViolation& violation : o2lab::check_history(ops, states, history.broken_off())) {
+  for (const HistoryViolation& violation :
+       o2lab::check_history(ops, states, history.nodes_that_ended_early())) {
     Finding finding{fmt::format("{}: {}", name_of(violation.kind), violation.text)};
     finding.kind = FindingKind::check;
     finding.of_data = !may_be_caused_by_slow_host(violation.kind);

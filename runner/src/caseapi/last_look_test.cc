@@ -54,7 +54,7 @@ class FailureStateCapture : public testing::Test {
 
 TEST_F(FailureStateCapture, HappensBeforeTheFaultsAreRemoved) {
   std::vector<std::vector<std::string>> seen;
-  hub_.on_letting_go([&] {
+  hub_.on_before_release([&] {
     if (std::uncaught_exceptions() > 0) seen.push_back(faults());
   });
   try {

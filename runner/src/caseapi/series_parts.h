@@ -6,8 +6,8 @@ namespace o2lab::series_part {
 
 /// The part of the membership patch series with general bug fixes. All other parts change the interface of
 /// o2cb, so their cases apply to o2cb only.
-inline constexpr const char* kGeneralFixes = "00";
+inline constexpr const char* kGeneralFixesPart = "00";
 /// The first part of the membership patch series at which nodes can run with heartbeat_mode "user".
-inline constexpr const char* kUserMode = "10";
+inline constexpr const char* kFirstUserModePart = "10";
 
 }  // namespace o2lab::series_part

@@ -25,26 +25,28 @@ namespace {
 /// The time limit of the test script on the Debian servers. It stays below one hour, after which the lab
 /// aborts any case.
 constexpr Duration kServersTimeout = 58min;
-constexpr std::string_view kTwoOf = "TwoOf";
+constexpr std::string_view kTwoServersNamePrefix = "TwoOf";
 
-std::string release_of(const CaseSpec& spec) {
-  return lower_case(spec.name.substr(spec.name.starts_with(kTwoOf) ? kTwoOf.size() : 0));
+std::string debian_release_of(const CaseSpec& spec) {
+  return lower_case(
+      spec.name.substr(spec.name.starts_with(kTwoServersNamePrefix) ? kTwoServersNamePrefix.size() : 0));
 }
 
-std::string script(const char* name) {
+std::string cloud_script_path(const char* name) {
   return (repository_root() / "images/cloud" / name).native();
 }
 
-std::vector<std::string> test_command(const CaseSpec& spec) {
-  std::vector<std::string> argv = {script("servers_test.sh"), "--keep", "--release", release_of(spec)};
-  if (spec.name.starts_with(kTwoOf)) argv.emplace_back("--two");
+std::vector<std::string> servers_test_command(const CaseSpec& spec) {
+  std::vector<std::string> argv = {cloud_script_path("servers_test.sh"), "--keep", "--release",
+                                   debian_release_of(spec)};
+  if (spec.name.starts_with(kTwoServersNamePrefix)) argv.emplace_back("--two");
   return argv;
 }
 
 /// Follows a file that another process appends to, like `tail -f`.
-class GrowingFile {
+class FileFollower {
  public:
-  GrowingFile(fs::path file, LineSplitter::Callback on_line)
+  FileFollower(fs::path file, LineSplitter::Callback on_line)
       : file_(std::move(file)), lines_(std::move(on_line)) {}
 
   void read_new_lines() {
@@ -64,9 +66,9 @@ class GrowingFile {
 };
 
 /// Searches the console of a server for kernel reports.
-class Console {
+class ServerConsole {
  public:
-  Console(CaseRecord& record, int node, fs::path file)
+  ServerConsole(CaseRecord& record, int node, fs::path file)
       : parser_([&record, node](const KernelReport& report) { record.report(node, report); }),
         file_(std::move(file), [this](const StampedLine& line) { parser_.feed(line.text, line.at); }) {}
 
@@ -77,34 +79,34 @@ class Console {
 
  private:
   KernelReportParser parser_;
-  GrowingFile file_;
+  FileFollower file_;
 };
 
 /// The servers of one case. The destructor shuts them down and moves their console logs and journals to the
 /// case directory.
-class Servers {
+class DebianServers {
  public:
-  explicit Servers(Lab& lab)
+  explicit DebianServers(Lab& lab)
       : lab_(lab),
         dir_(lab.cluster().plan().log_dir),
         output_(log(), [this](const StampedLine& line) { on_output(line.text); }),
         steps_(state() / "steps", [this](const StampedLine& line) { on_step_time(line.text); }),
-        test_(start(test_command(lab.spec()))) {
-    for (int node = 1; node <= kServers; ++node)
-      consoles_.push_back(std::make_unique<Console>(lab.record(), node, node_file(node, "console")));
+        test_(start(servers_test_command(lab.spec()))) {
+    for (int node = 1; node <= kMaxDebianServers; ++node)
+      consoles_.push_back(std::make_unique<ServerConsole>(lab.record(), node, node_file(node, "console")));
   }
-  Servers(const Servers&) = delete;
-  Servers& operator=(const Servers&) = delete;
-  ~Servers() {
+  DebianServers(const DebianServers&) = delete;
+  DebianServers& operator=(const DebianServers&) = delete;
+  ~DebianServers() {
     try {
       test_.stop_group(5s);
-      for (int node = 1; node <= kServers; ++node)
+      for (int node = 1; node <= kMaxDebianServers; ++node)
         for (const char* kind : {"console", "journal"})
           if (const fs::path file = node_file(node, kind); fs::exists(file))
             fs::rename(file, dir_ / file.filename());
-      start({script("servers.sh"), "down"}).wait(Deadline::of_host(60s));
+      start({cloud_script_path("servers.sh"), "down"}).wait(Deadline::in_host_time(60s));
     } catch (const std::exception& error) {
-      lab_.events().add(0, event_type::kServersLeft, {{"error", error.what()}});
+      lab_.events().add(0, event_type::kServerShutdownFailed, {{"error", error.what()}});
     }
   }
 
@@ -115,21 +117,21 @@ class Servers {
       output_.read_new_lines();
       steps_.read_new_lines();
       for (const auto& console : consoles_) console->read_new_lines();
-      return Seen{status.has_value(), last_message_};
+      return PredicateResult{status.has_value(), last_message_};
     });
     if (!status->ok()) fail(ErrorKind::check, "{}", last_message_);
   }
 
   void check_volume() {
     const TimePoint begun = Clock::now();
-    VolumeFaults faults = o2lab::check_volume(state() / "shared.img");
+    VolumeCheckResult faults = o2lab::check_volume(state() / "shared.img");
     // The servers have shut down cleanly, so a dirty journal counts as damage.
     if (!faults.dirty_journals.empty())
       faults.damage +=
           fmt::format("the journals of slots {} need a replay", fmt::join(faults.dirty_journals, " "));
     const Duration took = Clock::now() - begun;
     for (const auto& [name, found] :
-         {std::pair("fsck_clean", faults.damage), std::pair(kDeletedFilesGone, faults.orphans)}) {
+         {std::pair("fsck_clean", faults.damage), std::pair(kDeletedFilesAuditName, faults.orphans)}) {
       AuditResult result;
       result.name = name;
       result.looked_at = "the volume of the servers";
@@ -170,24 +172,24 @@ class Servers {
   Lab& lab_;
   const fs::path dir_;
   std::string last_message_;
-  GrowingFile output_;
-  GrowingFile steps_;
-  std::vector<std::unique_ptr<Console>> consoles_;
+  FileFollower output_;
+  FileFollower steps_;
+  std::vector<std::unique_ptr<ServerConsole>> consoles_;
   Process test_;
 };
 
 }  // namespace
 
-std::string lacks_servers(const CaseSpec& spec) {
+std::string servers_unavailable_reason(const CaseSpec& spec) {
   if (spec.nodes > 0) return {};
   if (::geteuid() != 0) return "needs root, to make a network for its servers";
-  const std::string release = release_of(spec);
+  const std::string release = debian_release_of(spec);
   if (fs::exists(repository_root() / "build/servers" / release / "made-of")) return {};
   return fmt::format("needs its servers: make servers RELEASE={}", release);
 }
 
 void test_servers(Lab& lab) {
-  Servers servers(lab);
+  DebianServers servers(lab);
   servers.run_steps();
   servers.check_volume();
 }

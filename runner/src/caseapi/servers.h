@@ -11,14 +11,16 @@
 namespace o2lab {
 
 /// The maximum number of Debian server VMs that one case starts.
-inline constexpr int kServers = 3;
-//ALIAS inline constexpr int kServers = kMaxDebianServers;  ///< name in earlier releases
+inline constexpr int kMaxDebianServers = 3;
+inline constexpr int kServers = kMaxDebianServers;  ///< name in earlier releases
 
 /// Returns a one-line reason why this host cannot run the servers of the case. The result is empty if it can,
 /// or if the case uses no servers.
-std::string lacks_servers(const CaseSpec& spec);
-//ALIAS /// The name of servers_unavailable_reason() in earlier releases.
-//ALIAS inline std::string lacks_servers(const CaseSpec& spec) { return servers_unavailable_reason(spec); }
+std::string servers_unavailable_reason(const CaseSpec& spec);
+/// The name of servers_unavailable_reason() in earlier releases.
+inline std::string lacks_servers(const CaseSpec& spec) {
+  return servers_unavailable_reason(spec);
+}
 
 /// Runs all steps of images/cloud/servers_test.sh, searches the servers' consoles for kernel reports, and
 /// checks the volume after the servers have shut down.

@@ -9,10 +9,11 @@ namespace servers_tests {
 TEST(ServersTest, OnlyACaseWithZeroNodesNeedsServers) {
   CaseSpec spec;
   spec.name = "Nowhere";
-  EXPECT_EQ(lacks_servers(spec), "");
+  EXPECT_EQ(servers_unavailable_reason(spec), "");
   spec.nodes = 0;
-  EXPECT_THAT(lacks_servers(spec), testing::AnyOf("needs root, to make a network for its servers",
-                                                  "needs its servers: make servers RELEASE=nowhere"));
+  EXPECT_THAT(servers_unavailable_reason(spec),
+              testing::AnyOf("needs root, to make a network for its servers",
+                             "needs its servers: make servers RELEASE=nowhere"));
 }
 
 }  // namespace servers_tests

@@ -19,7 +19,7 @@ inline std::function<bool(const Event&)> line_of(int node, std::string text) {
 
 /// Checks that each of these nodes can write to the volume within `limit`. The limit includes any recovery of
 /// dead nodes.
-inline void keep_working(Lab& lab, const std::vector<Node*>& nodes, int volume, Duration limit) {
+inline void expect_writable(Lab& lab, const std::vector<Node*>& nodes, int volume, Duration limit) {
   for (Node* node : nodes) {
     const auto writer =
         lab.append(*node, fmt::format("{}/after-{}", o2cb_script::mount_point(volume), node->name()));
@@ -30,11 +30,11 @@ inline void keep_working(Lab& lab, const std::vector<Node*>& nodes, int volume, 
 }
 /// Checks that each of these nodes can write to the volume. The time limit is long enough for the nodes to
 /// detect and recover a dead peer first.
-inline void keep_working(Lab& lab, const std::vector<Node*>& nodes, int volume = 0) {
-  keep_working(lab, nodes, volume, lab.stack().bounds().dead_latest + 30s);
+inline void expect_writable(Lab& lab, const std::vector<Node*>& nodes, int volume = 0) {
+  expect_writable(lab, nodes, volume, lab.stack().bounds().dead_latest + 30s);
 }
-inline void keep_working(Lab& lab) {
-  keep_working(lab, lab.survivors());
+inline void expect_writable(Lab& lab) {
+  expect_writable(lab, lab.survivors());
 }
 
 /// Starts a writer with its own file on every node and waits until each has `records` records acknowledged.
@@ -47,7 +47,7 @@ inline std::map<int, std::unique_ptr<Appender>> write_on_each(Lab& lab, int64_t 
 }
 
 /// Tries to mount the first volume on `node`. Returns "ok" or the name of the errno.
-inline std::string failed_mount(Lab& lab, Node& node) {
+inline std::string try_mount_volume(Lab& lab, Node& node) {
   return lab.calls(node).mount(o2cb_script::device(0), o2cb_script::mount_point(0), 120s);
 }
 
@@ -91,7 +91,7 @@ inline bool has_tracepoints(Lab& lab) {
 }
 
 /// Checks that no node has declared one of `living` dead since `position`.
-inline void nobody_misses(Lab& lab, const NodeSet& living, size_t position) {
+inline void expect_not_declared_dead(Lab& lab, const NodeSet& living, size_t position) {
   if (!lab.has_o2cb()) {
     for (Node* node : lab.survivors())
       for (const int member : living)
@@ -115,33 +115,33 @@ inline void nobody_misses(Lab& lab, const NodeSet& living, size_t position) {
 }
 
 /// Checks that all nodes are running and that none was declared dead since `position`.
-inline void nobody_misses_anybody(Lab& lab, size_t position) {
+inline void expect_all_alive(Lab& lab, size_t position) {
   EXPECT_EQ(lab.survivors().size(), static_cast<size_t>(lab.cluster().size()));
-  nobody_misses(lab, numbers_of(lab.nodes()), position);
+  expect_not_declared_dead(lab, numbers_of(lab.nodes()), position);
 }
 
 /// A file lock that node `victim` holds and node `waiter` waits for. Every failover case records the time
 /// from the victim's death to the grant under the same interval name, so `o2lab history CASE` can compare the
 /// membership methods.
-class LockOfTheDying {
+class FailoverLock {
  public:
-  LockOfTheDying(Lab& lab, int victim, int waiter)
-      : lab_(lab), waiter_(waiter), held_(lab.lock(lab.node(victim), "/mnt/lock")) {
-    held_->wait_granted(60s);
-    wanted_ = lab.lock(lab.node(waiter), "/mnt/lock");
+  FailoverLock(Lab& lab, int victim, int waiter)
+      : lab_(lab), waiter_(waiter), victim_lock_(lab.lock(lab.node(victim), "/mnt/lock")) {
+    victim_lock_->wait_granted(60s);
+    waiting_lock_ = lab.lock(lab.node(waiter), "/mnt/lock");
   }
-  bool granted() const { return wanted_->granted(); }
-  void wait_granted(Duration limit) { wanted_->wait_granted(limit); }
+  bool granted() const { return waiting_lock_->granted(); }
+  void wait_granted(Duration limit) { waiting_lock_->wait_granted(limit); }
   void expect_granted(TimePoint killed, Window window) {
-    wanted_->wait_granted(window.within + 10s);
+    waiting_lock_->wait_granted(window.within + 10s);
     lab_.interval(fmt::format("kill to the dead node's lock granted on node{}", waiter_),
-                  wanted_->granted_at() - killed, window);
+                  waiting_lock_->granted_at() - killed, window);
   }
 
  private:
   Lab& lab_;
   const int waiter_;
-  std::unique_ptr<FileLock> held_, wanted_;
+  std::unique_ptr<FileLock> victim_lock_, waiting_lock_;
 };
 
 /// Removes the user-mode membership links of a dead node on all survivors. Call it only after the host has
@@ -156,7 +156,7 @@ inline void remove_links_of(Lab& lab, int dead) {
 /// Removes the membership links of a dead node, and checks that the survivors can write again.
 inline void recover_in_user_mode(Lab& lab, int dead) {
   remove_links_of(lab, dead);
-  keep_working(lab, lab.survivors(), 0, 60s);
+  expect_writable(lab, lab.survivors(), 0, 60s);
 }
 
 /// Kills nodes 4 and 5 of a five-node cluster at the same time while they write. `notify_survivors` then
@@ -182,18 +182,24 @@ inline void two_of_five_die(Lab& lab, Duration recovery, Duration stall,
 }
 
 // The names of these helpers in earlier releases.
-//ALIAS using LockOfTheDying = FailoverLock;
-//ALIAS inline void keep_working(Lab& lab) { expect_writable(lab); }
-//ALIAS inline void keep_working(Lab& lab, const std::vector<Node*>& nodes, int volume = 0) {
-//ALIAS   expect_writable(lab, nodes, volume);
-//ALIAS }
-//ALIAS inline void keep_working(Lab& lab, const std::vector<Node*>& nodes, int volume, Duration limit) {
-//ALIAS   expect_writable(lab, nodes, volume, limit);
-//ALIAS }
-//ALIAS inline std::string failed_mount(Lab& lab, Node& node) { return try_mount_volume(lab, node); }
-//ALIAS inline void nobody_misses(Lab& lab, const NodeSet& living, size_t position) {
-//ALIAS   expect_not_declared_dead(lab, living, position);
-//ALIAS }
-//ALIAS inline void nobody_misses_anybody(Lab& lab, size_t position) { expect_all_alive(lab, position); }
+using LockOfTheDying = FailoverLock;
+inline void keep_working(Lab& lab) {
+  expect_writable(lab);
+}
+inline void keep_working(Lab& lab, const std::vector<Node*>& nodes, int volume = 0) {
+  expect_writable(lab, nodes, volume);
+}
+inline void keep_working(Lab& lab, const std::vector<Node*>& nodes, int volume, Duration limit) {
+  expect_writable(lab, nodes, volume, limit);
+}
+inline std::string failed_mount(Lab& lab, Node& node) {
+  return try_mount_volume(lab, node);
+}
+inline void nobody_misses(Lab& lab, const NodeSet& living, size_t position) {
+  expect_not_declared_dead(lab, living, position);
+}
+inline void nobody_misses_anybody(Lab& lab, size_t position) {
+  expect_all_alive(lab, position);
+}
 
 }  // namespace o2lab

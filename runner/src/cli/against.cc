@@ -18,10 +18,10 @@ namespace {
 /// Returns the selected cases that can run on both kernels, and reports the others.
 Rounds::Cases comparable_cases(const RunArguments& options) {
   Rounds::Cases cases;
-  for (const RegisteredCase* one : wanted_cases(options)) {
-    std::string reason = lacks_image(options.run, one->spec);
+  for (const RegisteredCase* one : cases_selected_by(options)) {
+    std::string reason = missing_image_reason(options.run, one->spec);
     for (const std::string& kernel : {options.run.flavour, options.against})
-      if (reason.empty()) reason = lacks(options.run.repository, kernel, one->spec);
+      if (reason.empty()) reason = unsuitable_kernel_reason(options.run.repository, kernel, one->spec);
     if (reason.empty())
       cases.push_back(one);
     else
@@ -36,13 +36,13 @@ Rounds::Cases comparable_cases(const RunArguments& options) {
 }  // namespace
 
 int run_against(const RunArguments& options, const StopFd& stop) {
-  refuse_gtest_choice("--against");
+  reject_gtest_selection("--against");
   if (!options.expected.empty()) fail(ErrorKind::input, "--against: --expected has no effect");
-  refuse_unknown(options.patterns);
-  make_ready(options.run, stop);
+  reject_unknown_patterns(options.patterns);
+  prepare_run(options.run, stop);
   for (const std::string& kernel : {options.run.flavour, options.against})
     ensure_kernel_built(options.run.repository, kernel, stop, stdout);
-  const WorkerPool::Limits limits = limits_of(options);
+  const WorkerPool::Limits limits = pool_limits_for(options);
   AgainstStrategy strategy(options, comparable_cases(options),
                            describe(load_kernel(options.run.repository, options.against)), limits.workers);
   return run_trials(strategy, options.run, limits, stop);

@@ -24,14 +24,15 @@ AgainstStrategy::AgainstStrategy(const RunArguments& options, Rounds::Cases case
   const bool until_confident = options.until_confident > 0;
   for (const RegisteredCase* one : cases_)
     comparisons_.emplace(one->full_name(), KernelComparison(comparison_options()));
-  rounds_.emplace(cases_,
-                  Rounds::Options{.workers = workers,
-                                  .rounds = 2 * static_cast<unsigned>(options.repeat),
-                                  .expected_duration = durations_by_name(last_durations(options.run.results)),
-                                  .is_settled = [this, until_confident](const RegisteredCase& one) {
-                                    return until_confident && (comparisons_.at(one.full_name()).answered() ||
-                                                               findings_differ(one.full_name()));
-                                  }});
+  rounds_.emplace(
+      cases_,
+      Rounds::Options{.workers = workers,
+                      .rounds = 2 * static_cast<unsigned>(options.repeat),
+                      .expected_duration = durations_by_name(latest_case_durations(options.run.results_dir)),
+                      .is_settled = [this, until_confident](const RegisteredCase& one) {
+                        return until_confident && (comparisons_.at(one.full_name()).is_decided() ||
+                                                   findings_differ(one.full_name()));
+                      }});
 }
 
 void AgainstStrategy::on_start(WorkerPool& pool) {
@@ -54,7 +55,8 @@ KernelComparison::Options AgainstStrategy::comparison_options() const {
 
 bool AgainstStrategy::findings_differ(const std::string& test) const {
   const auto found = findings_.find(test);
-  return found != findings_.end() && std::ranges::any_of(found->second.tallies(), &FindingTally::differs);
+  return found != findings_.end() &&
+         std::ranges::any_of(found->second.tallies(), &FindingTally::rates_differ_significantly);
 }
 
 std::optional<Trial> AgainstStrategy::next_trial(const Trial*) {
@@ -64,7 +66,7 @@ std::optional<Trial> AgainstStrategy::next_trial(const Trial*) {
   // Boot the nodes: trials from one checkpoint would start from the same random state and not be independent.
   return Trial{.test = slot->one->full_name(),
                .repetition = pair,
-               .kernel = kernels_.at(kernel_for_trial(options_.run.seed, pair, half)),
+               .kernel = kernels_.at(kernel_index_for_trial(options_.run.seed, pair, half)),
                .boots = true,
                .side = static_cast<int>(half)};
 }
@@ -74,13 +76,14 @@ void AgainstStrategy::on_result(const Trial& trial, CaseResult& result) {
   rounds_->on_end(trial.test, 2 * trial.repetition + half, result.waited());
   result.flavour = trial.kernel;  // a result from a dead worker has no kernel yet
   comparisons_.at(trial.test)
-      .add(trial.repetition, kernel_for_trial(options_.run.seed, trial.repetition, half), result);
+      .add(trial.repetition, kernel_index_for_trial(options_.run.seed, trial.repetition, half), result);
   RunResult single_result;
   single_result.cases = {result};
-  for (const CaseResult& one : without_count_of_tests(with_tests(single_result, run_dir_).cases))
+  for (const CaseResult& one :
+       without_summary_finding(with_suite_tests_as_cases(single_result, run_dir_).cases))
     findings_.try_emplace(one.full_name(), comparison_options())
-        .first->second.add(kernel_for_trial(options_.run.seed, trial.repetition, half), trial.repetition,
-                           one);
+        .first->second.add(kernel_index_for_trial(options_.run.seed, trial.repetition, half),
+                           trial.repetition, one);
   fmt::print("[{:>5}] {:<5} {:>8}  {} on {}{}\n", trial.repetition + 1, name_of(result.verdict),
              human(result.waited()), result.full_name(), result.flavour,
              result.verdict == Verdict::pass ? "" : ": " + result.reason());
@@ -89,20 +92,20 @@ void AgainstStrategy::on_result(const Trial& trial, CaseResult& result) {
 /// Compares the individual tests of external suites, and reports each test that failed on only one kernel.
 /// Returns true if any test failed only on the first kernel.
 bool AgainstStrategy::compare_tests(RunResult& result, const fs::path& run_dir) const {
-  std::array<std::vector<Sample>, 2> samples;
-  for (const CaseResult& one : with_tests(result, run_dir).cases)
-    if (is_test(one))
+  std::array<std::vector<CaseResultSample>, 2> samples;
+  for (const CaseResult& one : with_suite_tests_as_cases(result, run_dir).cases)
+    if (is_external_suite_test(one))
       samples.at(one.flavour == kernels_[0] ? 0 : 1)
           .push_back({one.full_name(), one.failed_as_expected() ? "skip" : name_of(one.verdict), {}});
-  const Comparison all = compare(samples[1], samples[0]);
+  const RunSetComparison all = compare(samples[1], samples[0]);
   const auto report = [&](const std::vector<ComparedVerdict>& tests, const char* label) {
     for (const ComparedVerdict& one : tests)
-      result.answers.push_back(fmt::format("{}: {} on {}: {} of {} failed, {} of {} on {}", one.test, label,
-                                           kernels_[0], one.b_failed, one.b_ran, one.a_failed, one.a_ran,
-                                           kernels_[1]));
+      result.answers.push_back(fmt::format("{}: {} on {}: {} of {} failed, {} of {} on {}", one.case_name,
+                                           label, kernels_[0], one.b_failed, one.b_ran, one.a_failed,
+                                           one.a_ran, kernels_[1]));
   };
   report(all.new_failures, "new failure");
-  report(all.mended, "no failure");
+  report(all.fixed, "no failure");
   return !all.new_failures.empty();
 }
 
@@ -115,19 +118,21 @@ std::vector<std::string> AgainstStrategy::summary_lines(std::vector<std::string>
   };
   if (reported.size() > 1)
     std::erase_if(reported, [&](const RegisteredCase* one) { return comparison_of(one).all_passed(); });
-  std::ranges::stable_sort(reported, {},
-                           [&](const RegisteredCase* one) { return -comparison_of(one).confidence(); });
+  std::ranges::stable_sort(reported, {}, [&](const RegisteredCase* one) {
+    return -comparison_of(one).confidence_that_rates_differ();
+  });
   std::vector<std::string> out = std::move(suite_test_lines);
   for (const RegisteredCase* one : reported) {
-    const bool rates_only = comparison_of(one).differ() || !findings_differ(one->full_name());
+    const bool rates_only =
+        comparison_of(one).rates_differ_significantly() || !findings_differ(one->full_name());
     out.push_back(one->full_name() + " " +
-                  (rates_only ? comparison_of(one).answer() : "fails differently on the two kernels"));
+                  (rates_only ? comparison_of(one).summary() : "fails differently on the two kernels"));
   }
   if (out.empty())
     out.push_back(
         fmt::format("None of {} cases fails on {} or on {}", cases_.size(), kernels_[0], kernels_[1]));
   constexpr size_t kMaxFindings = 20;
-  const std::vector<std::string> findings = finding_lines(findings_, kernels_);
+  const std::vector<std::string> findings = finding_difference_lines(findings_, kernels_);
   for (size_t i = 0; i < std::min(findings.size(), kMaxFindings); ++i) out.push_back(findings[i]);
   if (findings.size() > kMaxFindings)
     out.push_back(fmt::format("and {} more findings; see against.json", findings.size() - kMaxFindings));
@@ -147,23 +152,23 @@ Strategy::Conclusion AgainstStrategy::conclude(WorkerPool& pool) {
     nlohmann::json& findings = comparisons.back()["findings"] = nlohmann::json::array();
     for (const auto& [test, test_findings] : findings_) {
       if (test != one->full_name() &&
-          !(one->spec.suite == kSuiteOfUser && test.starts_with(one->full_name() + "/")))
+          !(one->spec.suite == kExternalSuiteName && test.starts_with(one->full_name() + "/")))
         continue;
       for (const FindingTally& tally : test_findings.tallies()) {
-        differ = differ || tally.differs;
+        differ = differ || tally.rates_differ_significantly;
         if (!tally.id) continue;
         findings.push_back(tally_json(tally, {"kernel", "against"}));
         findings.back()["test"] = test;
       }
     }
-    differ = differ || comparison.differ();
+    differ = differ || comparison.rates_differ_significantly();
   }
   differ = compare_tests(result, pool.run_dir()) || differ;
   result.statistics["answer"] =
       summary_lines({result.answers.begin() + std::ssize(cases_), result.answers.end()});
   if (options_.until_confident > 0) result.statistics["sampling"] = "outcome";
   result.statistics["comparisons"] = comparisons;
-  return {.code = differ ? 1 : exit_code_without_difference(result.cases),
+  return {.code = differ ? 1 : exit_code_when_kernels_do_not_differ(result.cases),
           .files = {{"against.json", json_text(comparisons, 2) + "\n"}}};
 }
 

@@ -10,7 +10,7 @@ namespace o2lab::against_strategy_test {
 class AgainstStrategyTest : public StrategyTest {
  protected:
   AgainstStrategyTest() {
-    options_.run.repository = options_.run.results = dir_.path();
+    options_.run.repository = options_.run.results_dir = dir_.path();
     options_.run.flavour = "stock";
     options_.against = "debian";
     options_.repeat = 12;

@@ -27,16 +27,16 @@ std::string without_list_markers(std::string text) {
 Args::Option Args::Option::one_of(const std::vector<std::string>& values) const {
   return Option(option_->check(CLI::IsMember(values)));
 }
-Args::Option Args::Option::from(int min, int max) const {
+Args::Option Args::Option::in_range(int min, int max) const {
   return Option(option_->check(CLI::Range(min, max)));
 }
-Args::Option Args::Option::from(double min, double max) const {
+Args::Option Args::Option::in_range(double min, double max) const {
   return Option(option_->check(CLI::Range(min, max)));
 }
 Args::Option Args::Option::existing_file() const {
   return Option(option_->check(CLI::ExistingFile));
 }
-Args::Option Args::Option::existing_folder() const {
+Args::Option Args::Option::existing_directory() const {
   return Option(option_->check(CLI::ExistingDirectory));
 }
 Args::Option Args::Option::checked_by(std::function<std::string(std::string&)> validator,
@@ -44,19 +44,19 @@ Args::Option Args::Option::checked_by(std::function<std::string(std::string&)> v
   return Option(option_->transform(CLI::Validator(std::move(validator), type))
                     ->transform(without_list_markers));  // runs first
 }
-Args::Option Args::Option::is_size() const {
+Args::Option Args::Option::accepts_size_suffix() const {
   return Option(option_->transform(CLI::AsSizeValue(false)));
 }
 Args::Option Args::Option::required() const {
   return Option(option_->required());
 }
-Args::Option Args::Option::takes(int min, int max) const {
+Args::Option Args::Option::value_count(int min, int max) const {
   return Option(min == max ? option_->expected(min) : option_->expected(min, max));
 }
 Args::Option Args::Option::repeatable() const {
   return Option(option_->allow_extra_args(false));
 }
-Args::Option Args::Option::with_commas() const {
+Args::Option Args::Option::comma_separated() const {
   return Option(option_->delimiter(',')).repeatable();
 }
 Args::Option Args::Option::needs(Option other) const {
@@ -77,25 +77,27 @@ Args::Option Args::Option::shows_type(const char* type) const {
 Args::Option Args::Option::group(const char* heading) const {
   return Option(option_->group(heading));
 }
-bool Args::Option::given() const {
+bool Args::Option::was_given() const {
   return option_->count() > 0;
 }
 
 Args::Args(const char* help, const std::vector<std::pair<const char*, const char*>>& commands,
            std::vector<std::string> words, CommandLine& line)
-    : program_(std::make_unique<CLI::App>(help, "o2lab")), words_(std::move(words)), line_(line) {
-  program_->require_subcommand(1);
-  const std::string typed = words_.empty() ? "" : words_.front();
+    : root_parser_(std::make_unique<CLI::App>(help, "o2lab")),
+      arguments_(std::move(words)),
+      command_line_(line) {
+  root_parser_->require_subcommand(1);
+  const std::string typed = arguments_.empty() ? "" : arguments_.front();
   std::vector<std::string> names;
   for (const auto& [name, description] : commands) {
     names.emplace_back(name);
-    CLI::App* subcommand = program_->add_subcommand(name, description);
-    if (name == typed) command_ = subcommand;
+    CLI::App* subcommand = root_parser_->add_subcommand(name, description);
+    if (name == typed) subcommand_parser_ = subcommand;
   }
-  if (command_ != nullptr || typed.empty() || typed[0] == '-') return;
+  if (subcommand_parser_ != nullptr || typed.empty() || typed[0] == '-') return;
   const std::string nearest = nearest_name(typed, names);
   fail(ErrorKind::input, "{}: no such command: {}", typed,
-       nearest.empty() ? fmt::format("see {} --help", typed_program())
+       nearest.empty() ? fmt::format("see {} --help", invoked_program_name())
                        : fmt::format("did you mean {}?", nearest));
 }
 
@@ -103,7 +105,7 @@ Args::~Args() = default;
 
 template <class T>
 Args::Option Args::add(const char* name, T& target, const std::string& help) {
-  return Option(command_->add_option(name, target, help)->transform(without_list_markers));
+  return Option(subcommand_parser_->add_option(name, target, help)->transform(without_list_markers));
 }
 template Args::Option Args::add(const char*, std::string&, const std::string&);
 template Args::Option Args::add(const char*, fs::path&, const std::string&);
@@ -117,40 +119,41 @@ template Args::Option Args::add(const char*, std::optional<double>&, const std::
 template Args::Option Args::add(const char*, std::vector<std::string>&, const std::string&);
 
 template <class T>
-Args::Option Args::add_with(const char* name, std::function<void(const T&)> callback,
-                            const std::string& help) {
-  return Option(command_->add_option_function<T>(name, callback, help)->transform(without_list_markers));
+Args::Option Args::add_callback(const char* name, std::function<void(const T&)> callback,
+                                const std::string& help) {
+  return Option(
+      subcommand_parser_->add_option_function<T>(name, callback, help)->transform(without_list_markers));
 }
-template Args::Option Args::add_with(const char*, std::function<void(const std::string&)>,
-                                     const std::string&);
-template Args::Option Args::add_with(const char*, std::function<void(const int&)>, const std::string&);
-template Args::Option Args::add_with(const char*, std::function<void(const double&)>, const std::string&);
+template Args::Option Args::add_callback(const char*, std::function<void(const std::string&)>,
+                                         const std::string&);
+template Args::Option Args::add_callback(const char*, std::function<void(const int&)>, const std::string&);
+template Args::Option Args::add_callback(const char*, std::function<void(const double&)>, const std::string&);
 
-Args::Option Args::flag(const char* name, bool& target, const std::string& help) {
-  return Option(command_->add_flag(name, target, help));
-}
-
-void Args::footer(const std::string& text) {
-  command_->footer(text);
+Args::Option Args::add_flag(const char* name, bool& target, const std::string& help) {
+  return Option(subcommand_parser_->add_flag(name, target, help));
 }
 
-Args::Option Args::option(const char* name) const {
-  return Option(command_->get_option(name));
+void Args::set_help_footer(const std::string& text) {
+  subcommand_parser_->footer(text);
+}
+
+Args::Option Args::declared_option(const char* name) const {
+  return Option(subcommand_parser_->get_option(name));
 }
 
 bool Args::parse() {
-  std::vector<std::string> words(words_.rbegin(), words_.rend());  // CLI11 takes them from the back
+  std::vector<std::string> words(arguments_.rbegin(), arguments_.rend());  // CLI11 takes them from the back
   for (std::string& word : words)
     if (word.ends_with(']')) word += kNotAListMarker;
   try {
-    program_->parse(words);
+    root_parser_->parse(words);
     return true;
   } catch (const CLI::Success& help_request) {
-    program_->exit(help_request);
+    root_parser_->exit(help_request);
     return false;
   } catch (const CLI::ParseError& error) {
-    fail(ErrorKind::input, "{}: see {} {}--help", without_list_markers(error.what()), typed_program(),
-         command_ == nullptr ? "" : command_->get_name() + " ");
+    fail(ErrorKind::input, "{}: see {} {}--help", without_list_markers(error.what()), invoked_program_name(),
+         subcommand_parser_ == nullptr ? "" : subcommand_parser_->get_name() + " ");
   }
 }
 

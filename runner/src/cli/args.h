@@ -26,22 +26,22 @@ class Args {
    public:
     explicit Option(CLI::Option* option) : option_(option) {}
     Option one_of(const std::vector<std::string>& values) const;
-    Option from(int min, int max) const;
-    Option from(double min, double max) const;
+    Option in_range(int min, int max) const;
+    Option in_range(double min, double max) const;
     Option existing_file() const;
-    Option existing_folder() const;
+    Option existing_directory() const;
     /// Validates the option's value with `validator`, which may also modify the value. `validator` returns an
     /// error message, or an empty string if the value is valid.
     Option checked_by(std::function<std::string(std::string&)> validator, const char* type = "") const;
     /// Makes the option accept size suffixes: "64K" means 65536.
-    Option is_size() const;
+    Option accepts_size_suffix() const;
     Option required() const;
     /// Sets the number of values for each occurrence of the option. A maximum of -1 means unlimited.
-    Option takes(int min, int max) const;
+    Option value_count(int min, int max) const;
     /// Makes a list option take exactly one value each time it is given: `--cases A --cases B`.
     Option repeatable() const;
     /// Makes a list option also accept several comma-separated values in one argument.
-    Option with_commas() const;
+    Option comma_separated() const;
     Option needs(Option other) const;
     Option excludes(Option other) const;
     /// Makes --help show the option's default: the current value of the option's variable, or `text`.
@@ -50,7 +50,7 @@ class Args {
     Option shows_type(const char* type) const;
     /// Sets the heading under which the help lists the option. An empty heading hides the option.
     Option group(const char* heading) const;
-    bool given() const;
+    bool was_given() const;
 
    private:
     CLI::Option* option_;
@@ -70,23 +70,23 @@ class Args {
   Option add(const char* name, T& target, const std::string& help);
   /// Declares an option whose value is passed to `callback`. T is std::string, int or double.
   template <class T>
-  Option add_with(const char* name, std::function<void(const T&)> callback, const std::string& help);
-  Option flag(const char* name, bool& target, const std::string& help);
-  void footer(const std::string& text);
-  Option option(const char* name) const;
-  CommandLine& line() { return line_; }
+  Option add_callback(const char* name, std::function<void(const T&)> callback, const std::string& help);
+  Option add_flag(const char* name, bool& target, const std::string& help);
+  void set_help_footer(const std::string& text);
+  Option declared_option(const char* name) const;
+  CommandLine& command_line() { return command_line_; }
   /// Returns the arguments that parse() will read. The caller may modify them.
-  std::vector<std::string>& words() { return words_; }
+  std::vector<std::string>& arguments() { return arguments_; }
 
   /// Parses the arguments into the declared options. Returns false after printing the help, if the user asked
   /// for help. Throws ErrorKind::input for invalid arguments.
   bool parse();
 
  private:
-  std::unique_ptr<CLI::App> program_;
-  CLI::App* command_ = nullptr;
-  std::vector<std::string> words_;
-  CommandLine& line_;
+  std::unique_ptr<CLI::App> root_parser_;
+  CLI::App* subcommand_parser_ = nullptr;
+  std::vector<std::string> arguments_;
+  CommandLine& command_line_;
 };
 
 }  // namespace o2lab

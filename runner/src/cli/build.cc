@@ -37,7 +37,7 @@ int build_command(Args& args) {
       "NAME", options.names,
       "Kernel (stock, lab, debug, kasan, gcov, FLAVOUR@PART, debian or debian-VERSION) or image (default, stack). Default: the kernel and image that `o2lab run` needs. The variables KERNEL_SRC, SERIES and RELEASE work as with make");
   if (!args.parse()) return 0;
-  return supervised([&](const StopFd& stop) { return run_build(options, stop); });
+  return run_supervised([&](const StopFd& stop) { return run_build(options, stop); });
 }
 
 }  // namespace o2lab

@@ -28,7 +28,7 @@ std::vector<std::string> cases_matching(const std::string& pattern) {
 
 /// Returns the name of the case or suite that the user probably meant: `typed` is a substring or a
 /// misspelling of that name. Returns an empty string if no name is similar.
-std::string suggest_name(const std::string& typed) {
+std::string suggest_case_or_suite_name(const std::string& typed) {
   std::map<std::string, std::string> names_by_spelling;  // maps each accepted spelling to its case or suite
   for (const RegisteredCase& one : all_cases()) {
     names_by_spelling[one.spec.suite] = names_by_spelling[one.spec.suite + ".*"] = one.spec.suite;
@@ -67,7 +67,7 @@ std::string suggest_name(const std::string& typed) {
 
 }  // namespace
 
-void expand_suites(std::vector<std::string>& patterns) {
+void expand_suite_names(std::vector<std::string>& patterns) {
   for (std::string& pattern : patterns) {
     const auto is_in_suite = [&](const RegisteredCase& one) { return one.spec.suite == pattern; };
     if (std::ranges::any_of(all_cases(), is_in_suite) || std::ranges::any_of(invalid_scripts(), is_in_suite))
@@ -75,16 +75,17 @@ void expand_suites(std::vector<std::string>& patterns) {
   }
 }
 
-void refuse_case_name(const std::string& pattern) {
+void reject_unmatched_pattern(const std::string& pattern) {
   std::error_code ignored;
   if (fs::is_regular_file(pattern, ignored)) reject_file_as_case_name(pattern);
-  if (const std::string suggestion = suggest_name(pattern); !suggestion.empty())
+  if (const std::string suggestion = suggest_case_or_suite_name(pattern); !suggestion.empty())
     fail(ErrorKind::input, "no case matches {}: did you mean {}?", pattern, suggestion);
   if (const auto matches = cases_matching("*" + pattern + "*"); !matches.empty() && !pattern.empty())
     fail(ErrorKind::input,
          "no case matches {}: did you mean {} or one of {} others? `{} list` shows all case names", pattern,
-         matches.front(), matches.size() - 1, typed_program());
-  fail(ErrorKind::input, "no case matches {}: `{} list` shows all case names", pattern, typed_program());
+         matches.front(), matches.size() - 1, invoked_program_name());
+  fail(ErrorKind::input, "no case matches {}: `{} list` shows all case names", pattern,
+       invoked_program_name());
 }
 
 }  // namespace o2lab

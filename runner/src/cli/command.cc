@@ -16,12 +16,12 @@
 
 namespace o2lab {
 
-int supervised(const std::function<int(const StopFd&)>& command) {
+int run_supervised(const std::function<int(const StopFd&)>& command) {
   for (const std::string& leftover : sweep_leftovers()) fmt::print(stderr, "o2lab: {}\n", leftover);
   return run_under_supervisor([&] {
-    const SignalStop signals;
+    const StopSignalHandler signals;
     const auto with_signal_code = [&](int code) {
-      return signals.received() != 0 ? 128 + signals.received() : code;
+      return signals.first_signal_received() != 0 ? 128 + signals.first_signal_received() : code;
     };
     try {
       const int code = command(signals.stop());
@@ -37,17 +37,17 @@ RunOptions default_run_options() {
   RunOptions out;
   out.repository = repository_root();
   out.flavour = default_kernel(out.repository);
-  out.results = fs::absolute(default_results(out.repository));
+  out.results_dir = fs::absolute(default_results_dir(out.repository));
   return out;
 }
 
-void settle(RunOptions& run, CommandLine& line, bool supports_remote) {
-  if (!supports_remote && other_host(run.connect))
+void normalize_run_options(RunOptions& run, CommandLine& line, bool supports_remote) {
+  if (!supports_remote && parse_remote_host(run.libvirt_uri))
     fail(
         ErrorKind::input,
         "--connect {}: only `o2lab run` supports a remote host: log in to that host and run the command there",
-        run.connect);
-  if (run.topology == kShortTimeouts) run.topology.clear();
+        run.libvirt_uri);
+  if (run.topology == kShortTimeoutsTopology) run.topology.clear();
   if (run.seed == 0) {
     run.seed = 1 + static_cast<uint64_t>(to_ns(Clock::now()) + wall_offset_ns()) % 999999;
     line.args.insert(std::find(line.args.begin(), line.args.end(), "--"),
@@ -62,20 +62,21 @@ void settle(RunOptions& run, CommandLine& line, bool supports_remote) {
   if (line.resumed) {
     run.command = line.resumed->command;
     run.topology = line.resumed->topology;
-    run.results = line.resumed->run_dir.parent_path();
+    run.results_dir = line.resumed->run_dir.parent_path();
     run.run_id = line.resumed->run_dir.filename();
   }
-  if (const std::optional<TypedCommand> typed = typed_on_other_host()) run.command = typed->command;
+  if (const std::optional<OriginalCommandLine> typed = original_client_command())
+    run.command = typed->command;
 }
 
 void load_cases() {
   load_cases_beside_program();
   register_scripts_of(repository_root());
-  if (const fs::path own = own_cases(); !own.empty()) load_cases_of(own, repository_root());
+  if (const fs::path own = user_cases_dir(); !own.empty()) compile_and_load_cases(own, repository_root());
 }
 
 void add_accel_option(Args& args, RunOptions& run, const char* help) {
-  args.add_with<std::string>(
+  args.add_callback<std::string>(
           "--accel", [&run](const std::string& text) { run.accel = accel_from(text); }, help)
       .shows_default("auto");
 }
@@ -91,48 +92,48 @@ void add_results_option(Args& args, fs::path& results, const char* help) {
 void add_host_options(Args& args, RunOptions& run) {
   add_accel_option(args, run);
   add_clock_option(args, run);
-  args.add("--connect", run.connect, "libvirt URI; default: embedded driver");
-  add_results_option(args, run.results);
+  args.add("--connect", run.libvirt_uri, "libvirt URI; default: embedded driver");
+  add_results_option(args, run.results_dir);
 }
 
 void add_run_options(Args& args, RunOptions& run) {
   args.add(
       "--topology", run.topology,
       "Cluster layout and timeouts: the name of a topology file in lab/ (three-node, …), or a path. kernel-defaults uses the kernel's default timeouts; short uses timeouts of a few seconds. Default: kernel-defaults for `run` and `bisect` if idle time is skipped, otherwise short");
-  args.add("--kernel", run.flavour, kKernelHelp).shows_default();
+  args.add("--kernel", run.flavour, kKernelOptionHelp).shows_default();
   add_accel_option(args, run, "QEMU accelerator: auto (KVM if a probe shows that it works), kvm or tcg");
   add_clock_option(args, run);
   args.add(
-      "--connect", run.connect,
+      "--connect", run.libvirt_uri,
       "libvirt URI: qemu:///session, qemu:///system; default: embedded driver. `o2lab run` also accepts a remote host: qemu+ssh://[USER@]HOST[:PORT], with a key from ssh-agent or ?keyfile=FILE");
-  add_results_option(args, run.results);
+  add_results_option(args, run.results_dir);
 }
 
 void add_clock_option(Args& args, RunOptions& run) {
-  args.add_with<std::string>(
-      "--clock", [&run](const std::string& text) { run.clock = pace_from(text); },
+  args.add_callback<std::string>(
+      "--clock", [&run](const std::string& text) { run.clock = parse_clock_speed(text); },
       "Speed of the virtual clock (lab time) that the nodes, disks, network and checks share. auto: fast-forward while all nodes are idle, and run at the host's speed otherwise; N: run N times as fast as the host's clock; real: use the host's clock. Default: auto without KVM, but always real for `o2lab up`");
 }
 
-void add_history_option(Args& args, fs::path& results) {
+void add_history_dir_option(Args& args, fs::path& results) {
   add_results_option(
       args, results,
       "Results directory whose history is read. Each directory given to `o2lab run --results` has its own history");
 }
 
 void add_exec_options(Args& args, ExecOptions& options) {
-  args.add_with<double>(
+  args.add_callback<double>(
           "--timeout",
           [&options](double seconds) {
-            options.limit = std::chrono::duration_cast<Duration>(std::chrono::duration<double>(seconds));
+            options.timeout = std::chrono::duration_cast<Duration>(std::chrono::duration<double>(seconds));
           },
           "Timeout for CMD in seconds. When it expires, CMD is terminated and the exit status is 124")
-      .from(0.001, 1e8);
-  args.flag("-n,--no-input", options.no_input,
-            "Do not forward stdin to CMD, for example inside a loop that reads stdin");
+      .in_range(0.001, 1e8);
+  args.add_flag("-n,--no-input", options.no_stdin,
+                "Do not forward stdin to CMD, for example inside a loop that reads stdin");
 }
 
-void add_lab_option(Args& args, std::string& lab) {
+void add_lab_id_option(Args& args, std::string& lab) {
   args.add(
       "--lab", lab,
       "ID of the lab, as shown by `o2lab status`. Default: the only lab of this checkout that `o2lab up` or --keep left running");

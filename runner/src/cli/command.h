@@ -32,18 +32,18 @@ struct CommandLine {
 
 /// Runs `command` under a supervisor process, which cleans up the child processes that `command` leaves
 /// behind. Returns the exit code. SIGINT and similar signals trigger the StopFd that `command` receives.
-int supervised(const std::function<int(const StopFd&)>& command);
+int run_supervised(const std::function<int(const StopFd&)>& command);
 
 /// Returns RunOptions with the defaults for the repository path, the kernel and the results directory.
 RunOptions default_run_options();
 /// Completes the run options after parsing: chooses a seed and records the command that repeats the run.
 /// Throws ErrorKind::input if --connect names a remote host, unless `supports_remote` is set.
-void settle(RunOptions& run, CommandLine& line, bool supports_remote = false);
+void normalize_run_options(RunOptions& run, CommandLine& line, bool supports_remote = false);
 /// Registers the cases that are not compiled into the program: the scripts in cases/, and the user's cases in
 /// the working directory.
 void load_cases();
 
-inline constexpr const char* kKernelHelp =
+inline constexpr const char* kKernelOptionHelp =
     "stock (Debian's kernel with the lab's fixes and membership patches), lab, debug, kasan or gcov; debian or debian-7.3 for Debian's unpatched kernel; FLAVOUR@PART applies the membership patch series up to that part, and FLAVOUR@none applies no patch";
 /// Declares --topology, --kernel, --accel, --clock, --connect and --results.
 void add_run_options(Args& args, RunOptions& run);
@@ -55,15 +55,15 @@ void add_host_options(Args& args, RunOptions& run);
 void add_results_option(Args& args, fs::path& results,
                         const char* help = "Directory in which run directories are created");
 /// Declares --results for commands that only read the history of earlier runs from that directory.
-void add_history_option(Args& args, fs::path& results);
+void add_history_dir_option(Args& args, fs::path& results);
 /// Declares the --lab option, which selects a running lab by its ID.
-void add_lab_option(Args& args, std::string& lab);
+void add_lab_id_option(Args& args, std::string& lab);
 
 /// A shell command to run on nodes, for `o2lab exec` and similar commands.
 struct ExecOptions {
   std::vector<std::string> command;
-  std::optional<Duration> limit;
-  bool no_input = false;  ///< stdin is not forwarded to the command
+  std::optional<Duration> timeout;
+  bool no_stdin = false;  ///< stdin is not forwarded to the command
 };
 /// Declares the --timeout and --no-input options of commands that run a shell command on nodes.
 void add_exec_options(Args& args, ExecOptions& options);

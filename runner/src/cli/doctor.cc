@@ -20,34 +20,34 @@ namespace o2lab {
 namespace {
 
 struct DoctorOptions {
-  fs::path results = default_run_options().results;
+  fs::path results = default_run_options().results_dir;
   bool json = false;
 };
 
 enum class CheckLevel { good, note, bad };
 
-struct Check {
+struct HostCheckResult {
   CheckLevel level;
-  std::string what;
+  std::string checked_item;
   std::string text;  ///< the result, with a remedy if the check failed
 };
 
-Check check_program(const std::string& name, const std::string& package) {
+HostCheckResult check_program_installed(const std::string& name, const std::string& package) {
   const fs::path found = find_program(name);
   if (found.empty())
     return {CheckLevel::bad, name, fmt::format("not found: apt-get install {} (or `make deps`)", package)};
   return {CheckLevel::good, name, found.native()};
 }
 
-Check check_nbdkit() try {
-  const Check found = check_program("nbdkit", "nbdkit");
-  const std::string problem = found.level == CheckLevel::good ? filter_problem() : "";
-  return problem.empty() ? found : Check{CheckLevel::bad, "nbdkit", problem};
+HostCheckResult check_nbdkit() try {
+  const HostCheckResult found = check_program_installed("nbdkit", "nbdkit");
+  const std::string problem = found.level == CheckLevel::good ? filter_load_error() : "";
+  return problem.empty() ? found : HostCheckResult{CheckLevel::bad, "nbdkit", problem};
 } catch (const Error& error) {
   return {CheckLevel::bad, "nbdkit", error.what()};
 }
 
-Check check_free_space(const char* what, const fs::path& dir, uint64_t needed_bytes) {
+HostCheckResult check_free_space(const char* what, const fs::path& dir, uint64_t needed_bytes) {
   const uint64_t free = free_bytes(dir);
   const std::string text = fmt::format("{}: {} MiB free", dir.native(), free >> 20);
   if (free < needed_bytes)
@@ -57,10 +57,10 @@ Check check_free_space(const char* what, const fs::path& dir, uint64_t needed_by
   return {CheckLevel::good, what, text};
 }
 
-Check check_kernel_build(const fs::path& root, const char* flavour, CheckLevel level_if_missing) {
+HostCheckResult check_kernel_build(const fs::path& root, const char* flavour, CheckLevel level_if_missing) {
   const std::string what = fmt::format("kernel {}", flavour);
   if (!kernel_is_built(root, flavour))
-    return {level_if_missing, what, "not built: " + command_for_kernel(flavour)};
+    return {level_if_missing, what, "not built: " + kernel_build_command(flavour)};
   try {
     return {CheckLevel::good, what, load_kernel(root, flavour).release};
   } catch (const Error& error) {
@@ -68,19 +68,20 @@ Check check_kernel_build(const fs::path& root, const char* flavour, CheckLevel l
   }
 }
 
-std::vector<Check> check_host(const fs::path& root, const fs::path& results) {
-  std::vector<Check> out;
+std::vector<HostCheckResult> check_host(const fs::path& root, const fs::path& results) {
+  std::vector<HostCheckResult> out;
   const KvmProbe kvm = probe_kvm();
   out.push_back({kvm.usable ? CheckLevel::good : CheckLevel::note, "KVM",
                  kvm.usable ? kvm.reason : kvm.reason + "; TCG is used instead"});
-  out.push_back(check_program("qemu-system-x86_64", "qemu-system-x86"));
+  out.push_back(check_program_installed("qemu-system-x86_64", "qemu-system-x86"));
   out.push_back(check_nbdkit());
-  out.push_back(check_program("fsck.ocfs2", "ocfs2-tools"));
-  out.push_back(check_program("ssh", "openssh-client"));
+  out.push_back(check_program_installed("fsck.ocfs2", "ocfs2-tools"));
+  out.push_back(check_program_installed("ssh", "openssh-client"));
   const fs::path driver = "/usr/lib/x86_64-linux-gnu/libvirt/connection-driver/libvirt_driver_qemu.so";
-  out.push_back(fs::exists(driver) ? Check{CheckLevel::good, "libvirt", "embedded QEMU driver"}
-                                   : Check{CheckLevel::bad, "libvirt",
-                                           "no QEMU driver: apt-get install libvirt-daemon-driver-qemu"});
+  out.push_back(fs::exists(driver)
+                    ? HostCheckResult{CheckLevel::good, "libvirt", "embedded QEMU driver"}
+                    : HostCheckResult{CheckLevel::bad, "libvirt",
+                                      "no QEMU driver: apt-get install libvirt-daemon-driver-qemu"});
   const bool firmware = fs::exists("/usr/share/qemu/qboot.rom");
   out.push_back(
       {firmware ? CheckLevel::good : CheckLevel::bad, "firmware",
@@ -106,13 +107,15 @@ const char* level_label(CheckLevel level) {
 }  // namespace
 
 static int run_doctor(const DoctorOptions& options) {
-  const std::vector<Check> checks = check_host(repository_root(), options.results);
+  const std::vector<HostCheckResult> checks = check_host(repository_root(), options.results);
   nlohmann::ordered_json out = nlohmann::ordered_json::array();
   bool bad = false;
-  for (const Check& result : checks) {
+  for (const HostCheckResult& result : checks) {
     bad = bad || result.level == CheckLevel::bad;
-    out.push_back({{"what", result.what}, {"state", level_label(result.level)}, {"text", result.text}});
-    if (!options.json) fmt::print("{:<8} {:<18} {}\n", level_label(result.level), result.what, result.text);
+    out.push_back(
+        {{"what", result.checked_item}, {"state", level_label(result.level)}, {"text", result.text}});
+    if (!options.json)
+      fmt::print("{:<8} {:<18} {}\n", level_label(result.level), result.checked_item, result.text);
   }
   if (options.json) fmt::print("{}\n", json_text(out, 2));
   return bad ? 3 : 0;
@@ -120,7 +123,7 @@ static int run_doctor(const DoctorOptions& options) {
 
 int doctor_command(Args& args) {
   DoctorOptions options;
-  args.flag("--json", options.json, "Print JSON");
+  args.add_flag("--json", options.json, "Print JSON");
   if (!args.parse()) return 0;
   return run_doctor(options);
 }

@@ -19,34 +19,34 @@ namespace o2lab {
 
 namespace {
 
-enum class Value { optional, text, number };
+enum class GtestFlagValueKind { optional, text, number };
 
-struct Flag {
+struct GtestFlagSpec {
   std::string_view name;
-  Value value;
+  GtestFlagValueKind value;
 };
 
-constexpr std::array kFlags{
-    Flag{"also_run_disabled_tests", Value::optional},
-    Flag{"break_on_failure", Value::optional},
-    Flag{"brief", Value::optional},
-    Flag{"catch_exceptions", Value::optional},
-    Flag{"color", Value::text},
-    Flag{"death_test_style", Value::text},
-    Flag{"fail_fast", Value::optional},
-    Flag{"filter", Value::text},
-    Flag{"help", Value::optional},
-    Flag{"list_tests", Value::optional},
-    Flag{"output", Value::text},
-    Flag{"print_time", Value::optional},
-    Flag{"print_utf8", Value::optional},
-    Flag{"random_seed", Value::number},
-    Flag{"recreate_environments_when_repeating", Value::optional},
-    Flag{"repeat", Value::number},
-    Flag{"shuffle", Value::optional},
-    Flag{"stack_trace_depth", Value::number},
-    Flag{"stream_result_to", Value::text},
-    Flag{"throw_on_failure", Value::optional},
+constexpr std::array kKnownGtestFlags{
+    GtestFlagSpec{"also_run_disabled_tests", GtestFlagValueKind::optional},
+    GtestFlagSpec{"break_on_failure", GtestFlagValueKind::optional},
+    GtestFlagSpec{"brief", GtestFlagValueKind::optional},
+    GtestFlagSpec{"catch_exceptions", GtestFlagValueKind::optional},
+    GtestFlagSpec{"color", GtestFlagValueKind::text},
+    GtestFlagSpec{"death_test_style", GtestFlagValueKind::text},
+    GtestFlagSpec{"fail_fast", GtestFlagValueKind::optional},
+    GtestFlagSpec{"filter", GtestFlagValueKind::text},
+    GtestFlagSpec{"help", GtestFlagValueKind::optional},
+    GtestFlagSpec{"list_tests", GtestFlagValueKind::optional},
+    GtestFlagSpec{"output", GtestFlagValueKind::text},
+    GtestFlagSpec{"print_time", GtestFlagValueKind::optional},
+    GtestFlagSpec{"print_utf8", GtestFlagValueKind::optional},
+    GtestFlagSpec{"random_seed", GtestFlagValueKind::number},
+    GtestFlagSpec{"recreate_environments_when_repeating", GtestFlagValueKind::optional},
+    GtestFlagSpec{"repeat", GtestFlagValueKind::number},
+    GtestFlagSpec{"shuffle", GtestFlagValueKind::optional},
+    GtestFlagSpec{"stack_trace_depth", GtestFlagValueKind::number},
+    GtestFlagSpec{"stream_result_to", GtestFlagValueKind::text},
+    GtestFlagSpec{"throw_on_failure", GtestFlagValueKind::optional},
 };
 
 }  // namespace
@@ -55,21 +55,23 @@ void check_gtest_flag(std::string_view flag) {
   constexpr std::string_view prefix = "--gtest_";
   const size_t equals = flag.find('=');
   const std::string_view name = flag.substr(prefix.size(), equals - prefix.size());
-  const auto known =
-      std::find_if(kFlags.begin(), kFlags.end(), [&](const Flag& one) { return one.name == name; });
-  if (known == kFlags.end())
-    fail(ErrorKind::input, "{}: unknown GoogleTest flag: see {} run --gtest_help", flag, typed_program());
-  if (known->value == Value::optional) return;
+  const auto known = std::find_if(kKnownGtestFlags.begin(), kKnownGtestFlags.end(),
+                                  [&](const GtestFlagSpec& one) { return one.name == name; });
+  if (known == kKnownGtestFlags.end())
+    fail(ErrorKind::input, "{}: unknown GoogleTest flag: see {} run --gtest_help", flag,
+         invoked_program_name());
+  if (known->value == GtestFlagValueKind::optional) return;
   if (equals == std::string_view::npos) fail(ErrorKind::input, "{}: needs a value: {}=VALUE", flag, flag);
   const std::string_view value = flag.substr(equals + 1);
-  if (known->value == Value::number && !parse_number<int32_t>(value))
+  if (known->value == GtestFlagValueKind::number && !parse_number<int32_t>(value))
     fail(ErrorKind::input, "{}: \"{}\" is not a whole number", flag.substr(0, equals), value);
   if (name == "output" && value.substr(0, 3) != "xml" && value.substr(0, 4) != "json")
     fail(ErrorKind::input, "{}: \"{}\" is neither xml nor json: write xml:FILE or json:FILE",
          flag.substr(0, equals), value);
 }
 
-std::optional<std::vector<std::string>> take_gtest_flags(std::string program, std::vector<std::string> args) {
+std::optional<std::vector<std::string>> consume_gtest_flags(std::string program,
+                                                            std::vector<std::string> args) {
   std::vector<std::string> remaining;
   std::vector<char*> gtest_argv{program.data()};
   bool after_dashes = false, help = false;
@@ -107,7 +109,7 @@ Shard gtest_shard() {
   return {*shard, *shards};
 }
 
-void refuse_gtest_choice(const char* command) {
+void reject_gtest_selection(const char* command) {
   const char* given = testing::GTEST_FLAG(filter) != "*" ? "--gtest_filter"
                       : testing::GTEST_FLAG(list_tests)  ? "--gtest_list_tests"
                       : testing::GTEST_FLAG(repeat) != 1 ? "--gtest_repeat"
@@ -119,7 +121,7 @@ void refuse_gtest_choice(const char* command) {
          given);
 }
 
-bool wants_gtest_lines(const std::vector<std::string>& args) {
+bool wants_gtest_output(const std::vector<std::string>& args) {
   for (char** variable = environ; *variable != nullptr; ++variable)
     if (std::string_view(*variable).starts_with("GTEST_")) return true;
   return ::isatty(STDOUT_FILENO) != 1 ||

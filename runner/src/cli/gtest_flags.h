@@ -18,7 +18,8 @@ void check_gtest_flag(std::string_view flag);
 /// Passes the --gtest_ flags to GoogleTest and returns the other arguments. Returns nothing if GoogleTest
 /// printed its help. GoogleTest must not see the other arguments, because it would handle --help itself.
 /// Arguments after "--" are a command for the nodes and are never passed to GoogleTest.
-std::optional<std::vector<std::string>> take_gtest_flags(std::string program, std::vector<std::string> args);
+std::optional<std::vector<std::string>> consume_gtest_flags(std::string program,
+                                                            std::vector<std::string> args);
 
 /// Returns the shard that GTEST_TOTAL_SHARDS and GTEST_SHARD_INDEX select, or shard 0 of 1 if they are not
 /// set. Throws ErrorKind::input if the variables are invalid. GoogleTest itself would exit with 1, which
@@ -27,10 +28,10 @@ Shard gtest_shard();
 
 /// Throws ErrorKind::input if the user selected cases with GoogleTest flags or variables, such as
 /// --gtest_filter. The subcommand named `command` ignores that selection, so it would run the wrong cases.
-void refuse_gtest_choice(const char* command);
+void reject_gtest_selection(const char* command);
 
 /// Returns true if GoogleTest's own progress output should be printed. On a terminal that output would hide
 /// o2lab's verdicts, so a terminal gets it only if `args` has a --gtest_ flag or a GTEST_ variable is set.
-bool wants_gtest_lines(const std::vector<std::string>& args);
+bool wants_gtest_output(const std::vector<std::string>& args);
 
 }  // namespace o2lab

@@ -18,7 +18,7 @@ std::optional<KernelBuild> kernel_if_built(const fs::path& repository, const std
   }
 }
 
-std::string package_version_in(const fs::path& repository, const std::string& package) {
+std::string package_version_in_images(const fs::path& repository, const std::string& package) {
   for (const char* image : {"default", "stack", "suite"}) {
     if (!image_is_built(repository, image)) continue;
     const nlohmann::json packages =
@@ -28,7 +28,7 @@ std::string package_version_in(const fs::path& repository, const std::string& pa
   return {};
 }
 
-ExpectedFailures listed_failures(const RunArguments& options) {
+ExpectedFailures load_expected_failures_file(const RunArguments& options) {
   const fs::path& repository = options.run.repository;
   const fs::path file =
       options.expected.empty() ? repository / "cases/expected.toml" : fs::path(options.expected);
@@ -36,19 +36,20 @@ ExpectedFailures listed_failures(const RunArguments& options) {
   if (options.expected.empty() && !fs::exists(file, error)) return {};
   std::vector<std::string> cases;
   for (const RegisteredCase& one : all_cases()) cases.push_back(one.full_name());
-  return {file, cases, today(),
-          [repository](const std::string& flavour, const std::string& version) {
-            return is_since(load_kernel(repository, flavour), version);
-          },
-          [repository](const std::string& package) { return package_version_in(repository, package); }};
+  return {
+      file, cases, today(),
+      [repository](const std::string& flavour, const std::string& version) {
+        return is_since(load_kernel(repository, flavour), version);
+      },
+      [repository](const std::string& package) { return package_version_in_images(repository, package); }};
 }
 
-nlohmann::json source_info(const KernelBuild& kernel) {
+nlohmann::json kernel_source_info(const KernelBuild& kernel) {
   return kernel.info.value("source", nlohmann::json::object());
 }
 
 bool has_bug(const KernelBuild& kernel, const Bug& bug) {
-  const nlohmann::json source = source_info(kernel);
+  const nlohmann::json source = kernel_source_info(kernel);
   const bool is_debian = source.value("kind", "") == "debian";
   // `linux_version` is the newest Debian kernel version that has the bug.
   if (is_debian && !bug.linux_version.empty() && is_since(kernel, bug.linux_version) &&
@@ -60,7 +61,8 @@ bool has_bug(const KernelBuild& kernel, const Bug& bug) {
   if (!kernel.info.contains("missing_fixes"))
     return is_debian && source.value("version", "") == source.value("recorded", "");
   const auto missing = kernel.info.at("missing_fixes").get<std::vector<std::string>>();
-  return std::ranges::find_first_of(bug.bad.without, missing) != bug.bad.without.end();
+  return std::ranges::find_first_of(bug.bad_kernel.omitted_fix_numbers, missing) !=
+         bug.bad_kernel.omitted_fix_numbers.end();
 }
 
 }  // namespace
@@ -72,39 +74,40 @@ ExpectedFailures::UnfixedBugs unfixed_bugs_of(const KernelBuild& kernel, const s
   return out;
 }
 
-bool is_own_kernel(const KernelBuild& kernel) {
-  return source_info(kernel).value("kind", "") != "debian" ||
+bool is_user_supplied_kernel(const KernelBuild& kernel) {
+  return kernel_source_info(kernel).value("kind", "") != "debian" ||
          std::ranges::any_of(
              kernel.info.value("patches", nlohmann::json::array()),
              [](const nlohmann::json& patch) { return patch.value("origin", "") == "other"; });
 }
 
-ExpectedFailures known_failures_of(const RunArguments& options) {
-  ExpectedFailures expected = listed_failures(options);
+ExpectedFailures expected_failures_for_run(const RunArguments& options) {
+  ExpectedFailures expected = load_expected_failures_file(options);
   const fs::path& repository = options.run.repository;
   // An unknown kernel name in an expected-failure entry is only a warning, because that kernel may be built
   // on another host.
-  for (const auto& [place, name] : expected.kernel_names())
+  for (const auto& [place, name] : expected.kernel_names_by_entry_location())
     if (const std::string error = kernel_name_error(repository, name); !error.empty())
       fmt::print(stderr, "o2lab: warning: {}: this expected-failure entry can never match: kernel {}: {}\n",
                  place, name, error);
-  expected.match_kernels_by([repository](const std::string& name, const std::string& flavour) {
+  expected.set_kernel_name_matcher([repository](const std::string& name, const std::string& flavour) {
     const std::optional<KernelBuild> kernel = kernel_if_built(repository, flavour);
-    return kernel ? names_kernel(name, *kernel) : name == flavour;
+    return kernel ? refers_to_build(name, *kernel) : name == flavour;
   });
   if (!options.expected.empty()) return expected;
-  expected.allow_bugs([repository](const std::string& flavour) {
+  expected.tolerate_unfixed_bugs([repository](const std::string& flavour) {
     const std::optional<KernelBuild> kernel = kernel_if_built(repository, flavour);
-    return kernel ? unfixed_bugs_of(*kernel, bugs_with_a_fix(repository)) : ExpectedFailures::UnfixedBugs();
+    return kernel ? unfixed_bugs_of(*kernel, bugs_with_known_fix(repository))
+                  : ExpectedFailures::UnfixedBugs();
   });
-  expected.exempt([repository, named = options.named](const CaseResult& result) {
+  expected.set_exemption_predicate([repository, named = options.typed_patterns](const CaseResult& result) {
     // A case that runs on a cluster stack other than its default is named "Suite.Name/STACK".
     const std::string name = result.full_name();
     if (std::ranges::none_of(
             named, [&](const std::string& one) { return name == one || name.starts_with(one + "/"); }))
       return false;
     const std::optional<KernelBuild> kernel = kernel_if_built(repository, result.flavour);
-    return kernel && is_own_kernel(*kernel);
+    return kernel && is_user_supplied_kernel(*kernel);
   });
   return expected;
 }

@@ -15,7 +15,7 @@ KernelBuild kernel_from_json(const char* build_json) {
 
 bool has_bug_0001(const char* build_json, const std::string& newest_linux = "") {
   Bug bug;
-  bug.bad.without = {"0001"};
+  bug.bad_kernel.omitted_fix_numbers = {"0001"};
   bug.linux_version = newest_linux;
   return !unfixed_bugs_of(kernel_from_json(build_json), {bug}).present.empty();
 }
@@ -50,18 +50,18 @@ TEST(KnownFailures, AnEntryForAnUnknownKernelGetsAWarning) {
       options.expected,
       "[[expected]]\ncase = 'Suite.*'\nkernel = 'stok'\nreason = 'r'\nlink = 'l'\nexpires = 2099-01-01\n");
   testing::internal::CaptureStderr();
-  known_failures_of(options);
+  expected_failures_for_run(options);
   EXPECT_NE(testing::internal::GetCapturedStderr().find(
                 "expected.toml:1: this expected-failure entry can never match: kernel stok"),
             std::string::npos);
 }
 
 TEST(KnownFailures, UserTreeOrPatchCountsAsOwnKernel) {
-  EXPECT_TRUE(is_own_kernel(kernel_from_json(R"({"source": {"kind": "tarball"}, "patches": []})")));
-  EXPECT_TRUE(
-      is_own_kernel(kernel_from_json(R"({"source": {"kind": "debian"}, "patches": [{"origin": "other"}]})")));
-  EXPECT_FALSE(
-      is_own_kernel(kernel_from_json(R"({"source": {"kind": "debian"}, "patches": [{"origin": "fixes"}]})")));
+  EXPECT_TRUE(is_user_supplied_kernel(kernel_from_json(R"({"source": {"kind": "tarball"}, "patches": []})")));
+  EXPECT_TRUE(is_user_supplied_kernel(
+      kernel_from_json(R"({"source": {"kind": "debian"}, "patches": [{"origin": "other"}]})")));
+  EXPECT_FALSE(is_user_supplied_kernel(
+      kernel_from_json(R"({"source": {"kind": "debian"}, "patches": [{"origin": "fixes"}]})")));
 }
 
 }  // namespace o2lab::known_failures_test

@@ -10,7 +10,7 @@
 
 namespace o2lab {
 
-std::map<std::string, Duration> last_durations(const fs::path& results) {
+std::map<std::string, Duration> latest_case_durations(const fs::path& results) {
   std::vector<fs::path> runs;
   std::error_code error;
   for (const auto& entry : fs::directory_iterator(results, error))

@@ -14,7 +14,7 @@ namespace o2lab {
 
 /// Returns the wall-clock duration of each case in the newest run below `results` that contains the case.
 /// Reads only the last 40 runs and skips unreadable ones.
-std::map<std::string, Duration> last_durations(const fs::path& results);
+std::map<std::string, Duration> latest_case_durations(const fs::path& results);
 
 /// Returns a function that looks up the duration of a case in `durations`, for the scheduler. The function
 /// returns zero for a case that is not in the map.

@@ -20,21 +20,21 @@ namespace o2lab {
 namespace {
 
 struct ListOptions : CaseChoice {
-  fs::path results = default_run_options().results;
+  fs::path results = default_run_options().results_dir;
   bool json = false;
 };
 
 }  // namespace
 
 static int run_list(const ListOptions& options) {
-  const std::map<std::string, Duration> last = last_durations(options.results);
+  const std::map<std::string, Duration> last = latest_case_durations(options.results);
   nlohmann::ordered_json out = nlohmann::ordered_json::array();
   std::string text;
   for (const RegisteredCase& one : all_cases()) {
     const std::string name = one.full_name();
     if (!options.patterns.empty() &&
         std::none_of(options.patterns.begin(), options.patterns.end(),
-                     [&](const std::string& pattern) { return pattern_matches(pattern, name); }))
+                     [&](const std::string& pattern) { return wildcard_matches(pattern, name); }))
       continue;
     const auto known = last.find(name);
     nlohmann::ordered_json entry{{"name", name},
@@ -51,7 +51,7 @@ static int run_list(const ListOptions& options) {
         fmt::format("{:<48} {} nodes  {:<8} {:>7}  {}\n", name, one.spec.nodes, name_of(one.spec.selection),
                     known == last.end() ? "-" : human(known->second), one.spec.guards);
   }
-  if (out.empty() && !options.patterns.empty()) refuse_case_name(options.patterns.front());
+  if (out.empty() && !options.patterns.empty()) reject_unmatched_pattern(options.patterns.front());
   fmt::print("{}", options.json ? json_text(out, 2) + "\n" : text);
   return out.empty() ? 4 : 0;
 }
@@ -60,11 +60,11 @@ int list_command(Args& args) {
   ListOptions options;
   args.add("PATTERN", options.patterns, "Case names, with the wildcards * and ?. Default: all cases");
   add_stack_options(args, options.stacks, options.file_systems);
-  args.flag("--json", options.json, "Print JSON");
+  args.add_flag("--json", options.json, "Print JSON");
   if (!args.parse()) return 0;
   load_cases();
-  expand_suites(options.patterns);
-  select_by_stack(options, "", true);
+  expand_suite_names(options.patterns);
+  select_cases_by_cluster_stack(options, "", true);
   return run_list(options);
 }
 

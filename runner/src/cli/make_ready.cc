@@ -37,8 +37,8 @@ void announce_first_build(const RunOptions& run, const std::string& image) {
 
 }  // namespace
 
-void make_ready(const RunOptions& run, const StopFd& stop, const std::string& image) {
-  require_host(run.results);
+void prepare_run(const RunOptions& run, const StopFd& stop, const std::string& image) {
+  check_host_requirements(run.results_dir);
   build_for_run(run, stop, image);
 }
 
@@ -54,9 +54,9 @@ void build_for_run(const RunOptions& run, const StopFd& stop, const std::string&
 void build_for_cases(const RunOptions& run, const CaseChoice& cases, const StopFd& stop) {
   std::set<std::string> kernels, images;
   for (const RegisteredCase& one : all_cases()) {
-    if (!is_wanted(cases, one)) continue;
-    kernels.merge(flavours_of(run, one.spec));
-    images.insert(find_topology(topology_in(one.spec, run.topology)).image);
+    if (!is_case_selected(cases, one)) continue;
+    kernels.merge(kernel_flavours_for_case(run, one.spec));
+    images.insert(find_topology(effective_topology_name(one.spec, run.topology)).image);
   }
   kernels.erase(run.flavour);
   for (const std::string& kernel : kernels)

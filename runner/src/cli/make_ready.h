@@ -7,7 +7,7 @@
 namespace o2lab {
 
 /// Throws an environment error if this host cannot run nodes. Then calls build_for_run().
-void make_ready(const RunOptions& run, const StopFd& stop, const std::string& image = "default");
+void prepare_run(const RunOptions& run, const StopFd& stop, const std::string& image = "default");
 
 /// In an installed program, builds the kernel and the image of the run if they are missing or out of date. In
 /// a checkout, make does this.

@@ -16,7 +16,7 @@ struct NewCaseOptions {
   bool as_script = false;
 };
 
-constexpr const char* kNewCase = R"(// SPDX-License-Identifier: GPL-2.0-or-later
+constexpr const char* kCppCaseTemplate = R"(// SPDX-License-Identifier: GPL-2.0-or-later
 #include <gtest/gtest.h>
 
 #include "caseapi/lab.h"
@@ -34,7 +34,7 @@ LAB_CASE(Case, {0}, Nodes(2), Guards("data written on one node can be read on th
 }}  // namespace o2lab
 )";
 
-constexpr const char* kNewScript = R"(#!/bin/bash
+constexpr const char* kScriptCaseTemplate = R"(#!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Guards: data written on one node can be read on the other
 # Nodes: 2
@@ -58,7 +58,7 @@ fs::path find_conflicting_case_file(const fs::path& file) {
 
 static int run_new_case(const NewCaseOptions& options) {
   const std::string& name = options.names.front();
-  require_new_name("new-case", name);
+  require_valid_name("new-case", name);
   const fs::path dir = folder_for_new_cases(repository_root());
   const fs::path file = dir / (name + (options.as_script ? ".sh" : ".cc"));
   if (const fs::path existing = find_conflicting_case_file(file); !existing.empty())
@@ -66,11 +66,13 @@ static int run_new_case(const NewCaseOptions& options) {
   std::error_code error;
   fs::create_directories(dir, error);
   if (error) fail(ErrorKind::environment, "{}: cannot be created: {}", dir.native(), error.message());
-  write_file(file, fmt::format(fmt::runtime(options.as_script ? kNewScript : kNewCase), camel_case(name)),
-             options.as_script ? 0755 : 0644);
+  write_file(
+      file,
+      fmt::format(fmt::runtime(options.as_script ? kScriptCaseTemplate : kCppCaseTemplate), camel_case(name)),
+      options.as_script ? 0755 : 0644);
   const fs::path guide = fs::weakly_canonical(repository_root() / "cases/README.md");
   fmt::print("{}\nnext: {}{} run {}.{}\nmore: {}\n", file.native(),
-             options.as_script || is_installed() ? "" : "make runner && ", typed_program(),
+             options.as_script || is_installed() ? "" : "make runner && ", invoked_program_name(),
              options.as_script ? "Script" : "Case", camel_case(name), guide.native());
   return 0;
 }
@@ -79,8 +81,8 @@ int new_case_command(Args& args) {
   NewCaseOptions options;
   args.add("NAME", options.names, "Name of the case file: lower-case letters, digits and dashes")
       .required()
-      .takes(1, 1);
-  args.flag("--script", options.as_script, "Write the bash script cases/NAME.sh instead of a C++ file");
+      .value_count(1, 1);
+  args.add_flag("--script", options.as_script, "Write the bash script cases/NAME.sh instead of a C++ file");
   if (!args.parse()) return 0;
   return run_new_case(options);
 }

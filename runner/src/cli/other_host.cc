@@ -17,7 +17,8 @@ const std::vector<std::string> kSshCommand{"ssh", "-T",
                                            "-o",  "ServerAliveCountMax=4",
                                            "-o",  "ConnectTimeout=20"};
 
-void add_uri_parameters(std::vector<std::string>& ssh, const std::string& query, const std::string& uri) {
+void append_ssh_options_from_query(std::vector<std::string>& ssh, const std::string& query,
+                                   const std::string& uri) {
   for (const std::string& parameter : split_at(query, '&')) {
     const size_t equals = parameter.find('=');
     const std::string name = parameter.substr(0, equals);
@@ -35,24 +36,24 @@ void add_uri_parameters(std::vector<std::string>& ssh, const std::string& query,
 
 }  // namespace
 
-std::optional<OtherHost> other_host(const std::string& uri) {
+std::optional<RemoteHost> parse_remote_host(const std::string& uri) {
   static const Pattern any_host("[^:]*://[^/?].*");
-  if (!any_host.whole(uri)) return std::nullopt;
+  if (!any_host.match_whole(uri)) return std::nullopt;
   static const Pattern ssh_uri(
       R"(qemu\+ssh://(?:([^@/?]+)@)?(?:\[([^\]]+)\]|([^-:/?][^:/?]*))(?::(\d+))?(/|/system|/session)?(?:\?(.*))?)");
-  const auto found = ssh_uri.whole(uri);
+  const auto found = ssh_uri.match_whole(uri);
   if (!found)
     fail(ErrorKind::input,
          "--connect {}: a remote host needs an SSH URI: qemu+ssh://[USER@]HOST[:PORT][/system|/session]",
          uri);
   const std::vector<std::string>& groups = found->groups;
-  OtherHost out;
+  RemoteHost out;
   out.name = groups[2] + groups[3];
-  out.ssh = kSshCommand;
-  if (!groups[1].empty()) out.ssh.insert(out.ssh.end(), {"-l", groups[1]});
-  if (!groups[4].empty()) out.ssh.insert(out.ssh.end(), {"-p", groups[4]});
-  add_uri_parameters(out.ssh, groups[6], uri);
-  if (groups[5].length() > 1) out.connect = "qemu://" + groups[5];
+  out.ssh_argv = kSshCommand;
+  if (!groups[1].empty()) out.ssh_argv.insert(out.ssh_argv.end(), {"-l", groups[1]});
+  if (!groups[4].empty()) out.ssh_argv.insert(out.ssh_argv.end(), {"-p", groups[4]});
+  append_ssh_options_from_query(out.ssh_argv, groups[6], uri);
+  if (groups[5].length() > 1) out.remote_libvirt_uri = "qemu://" + groups[5];
   return out;
 }
 

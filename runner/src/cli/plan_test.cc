@@ -12,7 +12,7 @@ namespace plan_test {
 using testing::ElementsAre;
 using testing::Pair;
 
-TEST(NightPlan, ReturnsTheCaseDurationsOfEachLeg) {
+TEST(NightlyPlan, ReturnsTheCaseDurationsOfEachLeg) {
   const TemporaryDir dir(testing::TempDir());
   const fs::path file = dir.path() / "plan.json";
   write_file(file, R"({"id": "a", "seed": 1, "shards": 2, "legs": [
@@ -20,10 +20,11 @@ TEST(NightPlan, ReturnsTheCaseDurationsOfEachLeg) {
      "cases": [{"name": "A.Long", "shard": 0, "seconds": 90.5}, {"name": "A.Short", "shard": 1, "seconds": 2}]},
     {"name": "debug-all", "kernel": "debug", "selection": "all", "topology": "", "kernels": {}, "image": "i",
      "cases": [{"name": "A.Long", "shard": 1, "seconds": 300}]}]})");
-  const NightPlan plan = read_plan(file);
-  EXPECT_THAT(durations_of(planned_leg(plan, "lab-all")),
+  const NightlyPlan plan = read_plan(file);
+  EXPECT_THAT(expected_case_durations(find_planned_configuration(plan, "lab-all")),
               ElementsAre(Pair("A.Long", 90500ms), Pair("A.Short", 2s)));
-  EXPECT_THAT(durations_of(planned_leg(plan, "debug-all")), ElementsAre(Pair("A.Long", 300s)));
+  EXPECT_THAT(expected_case_durations(find_planned_configuration(plan, "debug-all")),
+              ElementsAre(Pair("A.Long", 300s)));
 }
 
 }  // namespace plan_test

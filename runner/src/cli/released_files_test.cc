@@ -22,7 +22,8 @@ class ReleasedFiles : public testing::TestWithParam<const char*> {
  protected:
   void SetUp() override {
     const std::string archive = fmt::format("{}/releases/{}.tar.xz", O2LAB_TESTDATA, GetParam());
-    const RunOutput tar = run_program({"tar", "-xf", archive, "-C", dir_.path()}, Deadline::of_host(60s));
+    const ProgramResult tar =
+        run_program({"tar", "-xf", archive, "-C", dir_.path()}, Deadline::in_host_time(60s));
     ASSERT_TRUE(tar.status.ok()) << tar.out;
   }
   nlohmann::json json_in(const char* file) const {
@@ -52,9 +53,9 @@ TEST_P(ReleasedFiles, PatternsStillMatchTheRecordedFailures) {
     const toml::table bug =
         toml::parse(read_file(dir_.path() / reason.substr(link, reason.size() - link - 1)));
     const Symptom symptom{bug["symptom"]["console"].value_or(""), bug["symptom"]["verdict"].value_or("")};
-    EXPECT_TRUE(symptom_in(symptom, failure, dir_.path()));
+    EXPECT_TRUE(find_symptom(symptom, failure, dir_.path()));
     if (!reason.starts_with(bug["title"].value_or(""))) {
-      EXPECT_TRUE(listed.as_expected(failure));
+      EXPECT_TRUE(listed.is_expected_failure(failure));
       ++by_entry;
       continue;
     }
@@ -79,14 +80,14 @@ void add_keys(const nlohmann::json& value, const std::string& path, std::set<std
 }
 
 TEST_P(ReleasedFiles, TryJsonKeepsItsKeys) {
-  PatchAnswer answer;
-  answer.findings.differences.emplace_back().failure.messages.push_back({"failed"});
-  answer.lines.emplace_back();
+  PatchTestResult answer;
+  answer.findings.differences.emplace_back().example_failed_run.messages.push_back({"failed"});
+  answer.changed_line_coverage.emplace_back();
   const nlohmann::json recorded = json_in("runs/try/try.json");
   std::set<std::string> old_keys, new_keys;
   add_keys(recorded, "", old_keys);
   add_keys(json_in("printed/try.json"), "", old_keys);
-  add_keys(answer_json(answer), "", new_keys);
+  add_keys(patch_result_json(answer), "", new_keys);
   ASSERT_TRUE(old_keys.contains("/differences/0/with/failed"));
   for (const std::string& key : old_keys) EXPECT_TRUE(new_keys.contains(key)) << key;
 }

@@ -20,7 +20,7 @@ namespace {
 
 /// Returns the section that `o2lab series` added to the HTML report. The section must be preserved, because
 /// its table of results per patch cannot be rebuilt from the stored case results.
-std::string extract_series_section(const std::string& html) {
+std::string extract_patch_series_section(const std::string& html) {
   const size_t begin = html.find(section_begin);
   const size_t end = html.find(section_end);
   if (begin == std::string::npos || end == std::string::npos || end < begin) return "";
@@ -30,7 +30,7 @@ std::string extract_series_section(const std::string& html) {
 
 /// Checks each time that the case measured against its stored lower and upper bound. Changes a passed case to
 /// failed if a time is out of bounds.
-void recheck_intervals(CaseResult& c) {
+void recheck_timing_bounds(CaseResult& c) {
   for (Interval& i : c.intervals) {
     i = make_interval(i.name, i.measured, i.lower, i.upper);
     if (i.ok || c.verdict != Verdict::pass) continue;
@@ -42,35 +42,35 @@ void recheck_intervals(CaseResult& c) {
 
 }  // namespace
 
-RunResult report_anew(const fs::path& dir) {
+RunResult regenerate_reports(const fs::path& dir) {
   RunResult run = read_run(dir);
   // The timing check is skipped for special runs whose cases are meant to fail, because times outside the
   // bounds are expected there.
-  if (no_ordinary_run(dir).empty())
-    for (CaseResult& c : run.cases) recheck_intervals(c);
-  const std::vector<CaseEvents> parts = split_events(run, read_events(dir));
+  if (not_comparable_reason(dir).empty())
+    for (CaseResult& c : run.cases) recheck_timing_bounds(c);
+  const std::vector<CaseEvents> parts = split_events_by_case(run, read_events(dir));
   ReportExtras extras;
-  extras.section = extract_series_section(read_file_or_empty(dir / "index.html"));
+  extras.extra_section_html = extract_patch_series_section(read_file_or_empty(dir / "index.html"));
   std::error_code error;
-  if (extras.section.empty() && fs::exists(dir / "matrix.json", error))
+  if (extras.extra_section_html.empty() && fs::exists(dir / "matrix.json", error))
     fail(
         ErrorKind::input,
         "{}: cannot regenerate the HTML report: an older `o2lab series` wrote it, and its table of results per patch would be lost",
         dir.native());
-  extras.past = remember(run, dir, parts);
+  extras.earlier_results = store_in_history(run, dir, parts);
   write_run_reports(run, parts, dir, extras);
   return run;
 }
 
 static int run_report(const fs::path& dir) {
-  const RunResult run = report_anew(dir);
+  const RunResult run = regenerate_reports(dir);
   fmt::print("{}", console_summary(run, dir, ::isatty(STDOUT_FILENO) == 1));
   return exit_code_of(run);
 }
 
 int report_command(Args& args) {
   std::vector<std::string> runs;
-  args.add("RUN", runs, "Run directory, e.g. results/latest").required().takes(1, 1);
+  args.add("RUN", runs, "Run directory, e.g. results/latest").required().value_count(1, 1);
   if (!args.parse()) return 0;
   return run_report(runs.front());
 }

@@ -10,6 +10,6 @@ namespace o2lab {
 /// Regenerates the reports of a stored run. Also rechecks the measured times against their bounds, compares
 /// the run with this host's history, and adds the run to that history. Throws ErrorKind::input if `run_dir`
 /// is not a run directory.
-RunResult report_anew(const fs::path& run_dir);
+RunResult regenerate_reports(const fs::path& run_dir);
 
 }  // namespace o2lab

@@ -28,7 +28,7 @@ std::vector<std::string> full_case_names(const std::vector<const RegisteredCase*
   return out;
 }
 
-void restore_shard(const Shard& shard) {
+void restore_gtest_shard_variables(const Shard& shard) {
   if (std::getenv("GTEST_TOTAL_SHARDS") != nullptr && gtest_shard() != shard)
     fail(ErrorKind::input,
          "--resume: the run is shard {} of {}, but GTEST_SHARD_INDEX and GTEST_TOTAL_SHARDS select {} of {}",
@@ -52,7 +52,7 @@ CaseResult abandoned_case_result(const RegisteredCase& one, int times, uint64_t 
 
 }  // namespace
 
-void recall_resumed_run(CommandLine& line) {
+void restore_resumed_command_line(CommandLine& line) {
   std::vector<std::string>& args = line.args;
   if (args.empty() || args[0] != "run") return;
   constexpr std::string_view flag = "--resume";
@@ -70,101 +70,101 @@ void recall_resumed_run(CommandLine& line) {
   const fs::path run_dir = fs::canonical(dir, error);
   if (error) fail(ErrorKind::input, "--resume {}: {}", dir, error.message());
   const Journal progress = Journal::read(run_dir);
-  const RunRequest& asked = progress.asked();
-  restore_shard(asked.shard);
-  if (asked.gtest) {
-    testing::GTEST_FLAG(filter) = asked.gtest->filter;
-    testing::GTEST_FLAG(repeat) = asked.gtest->repeat;
+  const RunRequest& asked = progress.request();
+  restore_gtest_shard_variables(asked.shard);
+  if (asked.gtest_selection) {
+    testing::GTEST_FLAG(filter) = asked.gtest_selection->filter;
+    testing::GTEST_FLAG(repeat) = asked.gtest_selection->repeat;
   }
   // A remote run is resumed by repeating the original --connect command on this host.
-  const bool is_remote = asked.typed && !typed_on_other_host();
-  const std::string& working_dir = is_remote ? asked.typed->dir : asked.dir;
+  const bool is_remote = asked.original_command && !original_client_command();
+  const std::string& working_dir = is_remote ? asked.original_command->working_dir : asked.working_dir;
   fs::current_path(working_dir, error);
   if (error)
     fail(ErrorKind::input, "--resume: cannot change to the directory {}, in which the run was started: {}",
          working_dir, error.message());
   const std::string& topology = progress.run().topology;
-  args = is_remote ? asked.typed->args : asked.args;
+  args = is_remote ? asked.original_command->args : asked.args;
   line.resumed = {run_dir, progress.run().command, topology == kTopologyPerCase ? "" : topology};
 }
 
-std::optional<TypedCommand> typed_on_other_host() {
-  const char* value = std::getenv(kTypedVariable);
+std::optional<OriginalCommandLine> original_client_command() {
+  const char* value = std::getenv(kOriginalCommandVariable);
   if (value == nullptr) return std::nullopt;
   try {
-    return nlohmann::json::parse(value).get<TypedCommand>();
+    return nlohmann::json::parse(value).get<OriginalCommandLine>();
   } catch (const nlohmann::json::exception& error) {
-    fail(ErrorKind::input, "{}: {}", kTypedVariable, error.what());
+    fail(ErrorKind::input, "{}: {}", kOriginalCommandVariable, error.what());
   }
 }
 
-RunRequest asked_of(const RunArguments& options) {
+RunRequest make_run_request(const RunArguments& options) {
   RunRequest out;
-  const std::vector<const RegisteredCase*> cases = wanted_cases(options);
-  const RunInputs inputs = run_inputs(options.run, cases);
+  const std::vector<const RegisteredCase*> cases = cases_selected_by(options);
+  const RunInputHashes inputs = hash_run_inputs(options.run, cases);
   out.args = options.line.args;
-  out.dir = fs::current_path().native();
+  out.working_dir = fs::current_path().native();
   out.shard = options.line.shard;
   out.cases = full_case_names(cases);
-  out.kernels = inputs.kernels;
-  out.image = inputs.image;
-  out.plan = options.plan_id;
-  out.leg = options.leg;
-  out.typed = typed_on_other_host();
-  out.gtest = {testing::GTEST_FLAG(filter), testing::GTEST_FLAG(repeat)};
+  out.kernel_hashes = inputs.kernel_hashes;
+  out.image_hash = inputs.image_hash;
+  out.nightly_plan_id = options.plan_id;
+  out.plan_leg_name = options.leg;
+  out.original_command = original_client_command();
+  out.gtest_selection = {testing::GTEST_FLAG(filter), testing::GTEST_FLAG(repeat)};
   return out;
 }
 
 ResumeState load_resume_state(const RunArguments& options) {
   ResumeState out{Journal::read(options.resume), {}};
-  const RunRequest& original = out.progress.asked();
-  const RunRequest current = asked_of(options);
+  const RunRequest& original = out.journal.request();
+  const RunRequest current = make_run_request(options);
   for (const auto& [names, other_names, change] : {std::tuple(&original.cases, &current.cases, "was removed"),
                                                    std::tuple(&current.cases, &original.cases, "was added")})
     for (const std::string& name : *names)
       if (std::find(other_names->begin(), other_names->end(), name) == other_names->end())
         fail(ErrorKind::input, "--resume: the set of cases has changed: {} {}: start a new run", name,
              change);
-  if (const std::string change =
-          differs({original.kernels, original.image}, {current.kernels, current.image});
+  if (const std::string change = changed_inputs_error({original.kernel_hashes, original.image_hash},
+                                                      {current.kernel_hashes, current.image_hash});
       !change.empty())
     fail(ErrorKind::input, "--resume: {}: start a new run", change);
 
-  const RunResult& run = out.progress.run();
+  const RunResult& run = out.journal.run();
   const Duration to_current_clock = clock_difference(run.wall_offset, wall_offset_ns());
   for (CaseResult one : run.cases) {
     if (!one.has_verdict()) continue;
-    shift(one, to_current_clock);
-    out.kept.push_back(std::move(one));
+    shift_timestamps(one, to_current_clock);
+    out.finished_results.push_back(std::move(one));
   }
-  for (const RegisteredCase* one : wanted_cases(options)) {
-    const int times = out.progress.aborted_attempts(one->full_name());
+  for (const RegisteredCase* one : cases_selected_by(options)) {
+    const int times = out.journal.count_crashed_attempts(one->full_name());
     unsigned next = 0;
     const auto is_next = [&](const CaseResult& kept) {
       return kept.seed == run.seed + next && kept.full_name() == one->full_name();
     };
-    while (std::ranges::any_of(out.kept, is_next)) ++next;
+    while (std::ranges::any_of(out.finished_results, is_next)) ++next;
     if (times >= kMaxAbortedAttempts && next < static_cast<unsigned>(options.repeat))
-      out.kept.push_back(abandoned_case_result(*one, times, run.seed + next));
+      out.finished_results.push_back(abandoned_case_result(*one, times, run.seed + next));
   }
   return out;
 }
 
-void merge_into_resumed(const Journal& progress, RunResult& result) {
+void merge_into_resumed_run(const Journal& progress, RunResult& result) {
   const RunResult& before = progress.run();
   const Duration to_original_clock = clock_difference(result.wall_offset, before.wall_offset);
   result.statistics = before.statistics;
   for (CaseResult& one : result.cases) {
-    shift(one, to_original_clock);
+    shift_timestamps(one, to_original_clock);
     if (std::none_of(before.cases.begin(), before.cases.end(),
                      [&](const CaseResult& kept) { return kept.folder() == one.folder(); }))
-      set_file_clock(result, one.folder(), to_original_clock);
+      set_file_clock_offset(result, one.folder(), to_original_clock);
   }
   result.id = before.id;
   result.duration = result.started + result.duration + to_original_clock - before.started;
   result.started = before.started;
   result.wall_offset = before.wall_offset;
-  result.host["sittings"] = std::to_string(progress.starts());
+  result.host["sittings"] = std::to_string(progress.session_count());
 }
 
 }  // namespace o2lab

@@ -13,13 +13,13 @@ TEST(Resume, RestoresTheOriginalGoogleTestFilterAndRepeatCount) {
   const TemporaryDir dir(testing::TempDir());
   RunRequest request;
   request.args = {"run"};
-  request.dir = fs::current_path();
+  request.working_dir = fs::current_path();
   request.shard = gtest_shard();
-  request.gtest = {"Fencing.*", 20};
+  request.gtest_selection = {"Fencing.*", 20};
   const Journal progress(dir.path(), request, RunResult());
   CommandLine line{"o2lab", {"run", "--resume", dir.path()}, {}, {}};
   // GoogleTest restores its flags after each test.
-  recall_resumed_run(line);
+  restore_resumed_command_line(line);
   EXPECT_EQ(testing::GTEST_FLAG(filter), "Fencing.*");
   EXPECT_EQ(testing::GTEST_FLAG(repeat), 20);
 }

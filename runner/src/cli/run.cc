@@ -28,23 +28,23 @@ namespace {
 
 /// True if there is nothing left to resume. Cases that ended with an infrastructure error run again.
 bool has_ended(const Journal& progress) {
-  return progress.ended() && std::ranges::none_of(progress.run().cases, [](const CaseResult& one) {
+  return progress.is_run_finished() && std::ranges::none_of(progress.run().cases, [](const CaseResult& one) {
            return one.verdict == Verdict::error;
          });
 }
 
 }  // namespace
 
-WorkerPool::Limits limits_of(const RunArguments& options) {
+WorkerPool::Limits pool_limits_for(const RunArguments& options) {
   return {.workers = parallel_workers(options.jobs, options.run.accel),
           .trial_timeout = kDefaultTrialTimeout + options.limit.value_or(Duration::zero())};
 }
 
 int run_cases(const RunArguments& given, const StopFd& stop) {
-  std::optional<SuiteOfUser> suite;
+  std::optional<ExternalSuite> suite;
   if (!given.suite.empty()) suite.emplace(given, stop);
   const RunArguments& options = suite ? suite->options() : given;
-  if (const std::optional<OtherHost> host = other_host(options.run.connect))
+  if (const std::optional<RemoteHost> host = parse_remote_host(options.run.libvirt_uri))
     return run_remote(*host, options, stop);
   if (!options.against.empty()) return run_against(options, stop);
   if (!options.plan.empty() && options.patterns.empty()) {
@@ -52,26 +52,28 @@ int run_cases(const RunArguments& given, const StopFd& stop) {
                options.line.shard.index);
     return 4;
   }
-  refuse_unknown(options.patterns);
-  if (testing::GTEST_FLAG(list_tests)) return list_by_gtest(wanted_cases(options));
-  make_ready(options.run, stop);
+  reject_unknown_patterns(options.patterns);
+  if (testing::GTEST_FLAG(list_tests)) return list_by_gtest(cases_selected_by(options));
+  prepare_run(options.run, stop);
   ensure_kernel_built(options.run.repository, options.run.flavour, stop, stdout);
   build_for_cases(options.run, options, stop);
-  const ExpectedFailures expected = known_failures_of(options);
+  const ExpectedFailures expected = expected_failures_for_run(options);
   if (suite)
-    judge_tests_by([&expected, flavour = options.run.flavour](CaseResult& test) {
+    set_test_judge([&expected, flavour = options.run.flavour](CaseResult& test) {
       test.flavour = flavour;
-      expected.judge(test);
+      expected.apply_to_result(test);
     });
   ResumeState earlier;
   if (!options.resume.empty()) earlier = load_resume_state(options);
-  if (has_ended(earlier.progress)) {
+  if (has_ended(earlier.journal)) {
     fmt::print(stderr, "o2lab: {}: nothing is left to run\n", options.resume);
     return report_finished_run(options.resume);
   }
   RunOptions worker_options = options.run;
-  worker_options.as_expected = [&expected](const CaseResult& result) { return expected.as_expected(result); };
-  RunStrategy strategy(options, expected, std::move(earlier), limits_of(options),
+  worker_options.is_expected_failure = [&expected](const CaseResult& result) {
+    return expected.is_expected_failure(result);
+  };
+  RunStrategy strategy(options, expected, std::move(earlier), pool_limits_for(options),
                        fits_this_host(options.run));
   return run_trials(strategy, worker_options, strategy.limits(), stop);
 }

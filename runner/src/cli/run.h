@@ -40,6 +40,6 @@ int run_cases(const RunArguments& options, const StopFd& stop);
 /// Implements `o2lab run --against`.
 int run_against(const RunArguments& options, const StopFd& stop);
 /// Returns the number of workers and the trial timeout that the options ask for.
-WorkerPool::Limits limits_of(const RunArguments& options);
+WorkerPool::Limits pool_limits_for(const RunArguments& options);
 
 }  // namespace o2lab

@@ -29,18 +29,18 @@ void add_repeat_options(Args& args, RunArguments& options) {
   constexpr const char* group = "Repetitions";
   args.add("--repeat", options.repeat,
            "Run the selected cases N times; with --against, N times on each kernel")
-      .from(1, 1000000)
+      .in_range(1, 1000000)
       .shows_default()
       .group(group);
   const Args::Option until_fail =
-      args.flag("--until-fail", options.until_fail,
-                "Repeat until a case fails (at most --repeat times; default: no limit)")
+      args.add_flag("--until-fail", options.until_fail,
+                    "Repeat until a case fails (at most --repeat times; default: no limit)")
           .group(group);
   const Args::Option confident =
       args.add(
               "--until-confident", options.until_confident,
               "Repeat until the failure rate of every case is known with this confidence (for example 0.95): to the precision of --within, or as above or below --rate. With --against, repeat until it is known whether the two rates differ. Runs at most --repeat times; default: no limit")
-          .from(0.5, 0.999999)
+          .in_range(0.5, 0.999999)
           .excludes(until_fail)
           .group(group);
   const Args::Option within =
@@ -48,7 +48,7 @@ void add_repeat_options(Args& args, RunArguments& options) {
               "--within", options.within,
               "Precision for --until-confident: the required half-width of the failure rate's confidence interval; with --against, the largest difference at which two rates count as equal. A fraction: 0.1 is ten percentage points")
           .needs(confident)
-          .from(0.001, 0.5)
+          .in_range(0.001, 0.5)
           .shows_default()
           .group(group);
   const Args::Option rate =
@@ -57,7 +57,7 @@ void add_repeat_options(Args& args, RunArguments& options) {
               "Test whether the failure rate is below this fraction (for example 0.05). Exit code: 0 if it is below, 1 if it is above or the result is inconclusive")
           .needs(confident)
           .excludes(within)
-          .from(0.0, 1.0)
+          .in_range(0.0, 1.0)
           .group(group);
   args.add(
           "--against", options.against,
@@ -69,7 +69,7 @@ void add_repeat_options(Args& args, RunArguments& options) {
            "File that lists the expected failures. Default: cases/expected.toml, which documents the format")
       .existing_file()
       .group(group);
-  args.footer(
+  args.set_help_footer(
       R"(Failure rates count only trials with a verdict, not skips or infrastructure errors (INFRA). The brackets
 after a rate show the 95 % Wilson interval. If the results decide when the run ends (--until-fail,
 --until-confident), the brackets show a confidence sequence, which is wider.
@@ -89,27 +89,28 @@ confidence that a rate is below 5 %. Without --until-confident, --against uses F
 }  // namespace
 
 /// Selects the cases and derives the options that the user did not give.
-static void complete_run_arguments(RunArguments& options, Args& args) {
-  check_suite(options);
+static void select_cases_and_apply_defaults(RunArguments& options, Args& args) {
+  validate_suite_options(options);
   const bool selects_cases = options.plan.empty() && options.suite.empty();
   if (selects_cases)
-    choose_cases(options, options.run);
+    load_and_select_cases(options, options.run);
   else
     load_cases();
   if (!options.plan.empty()) {
-    options.line = args.line();
-    apply_plan(options);
+    options.line = args.command_line();
+    apply_nightly_plan(options);
   }
-  const bool has_topology = !options.run.topology.empty() || args.line().resumed;
-  settle(options.run, args.line(), true);
-  options.line = args.line();
+  const bool has_topology = !options.run.topology.empty() || args.command_line().resumed;
+  normalize_run_options(options.run, args.command_line(), true);
+  options.line = args.command_line();
   if (options.line.resumed) options.resume = options.line.resumed->run_dir;
   if (!has_topology && selects_cases) options.run.topology = default_topology(options, options.run);
   if ((options.until_fail || options.until_confident > 0) && options.repeat == 1) options.repeat = 1000000;
   // A run with --until-confident or --against only counts failures. Minimizing the fault schedule of each
   // failure (--shrink) would waste time, so it is off by default.
-  if ((options.until_confident > 0 || !options.against.empty()) && !args.option("--shrink").given())
-    options.run.shrink = 0;
+  if ((options.until_confident > 0 || !options.against.empty()) &&
+      !args.declared_option("--shrink").was_given())
+    options.run.max_shrink_tries = 0;
 }
 
 int run_command(Args& args) {
@@ -140,44 +141,47 @@ int run_command(Args& args) {
               "Configuration (leg) of the --plan to run. Each leg combines one kernel with one selection of cases, e.g. lab-all")
           .needs(plan));
   for (const char* other : {"PATTERN", "--kernel", "--topology", "--selection", "--stack", "--fs"})
-    plan.excludes(args.option(other));
+    plan.excludes(args.declared_option(other));
   args.add(
       "--resume", options.resume,
       "Continue the interrupted run in this directory with its original arguments, seed and shard. Cases that have a verdict do not run again. No other argument is allowed");
   add_repeat_options(args, options);
   add_suite_options(args, options);
-  args.option("--suite").excludes(plan);
+  args.declared_option("--suite").excludes(plan);
   args.add(
       "--seed", options.run.seed,
       "Seed for all random choices. Default: derived from the clock and stored in run.json. As with --gtest_repeat, each repetition uses the next seed, which the case's verdict.json records");
-  args.add_with<std::string>(
-          "--schedule", [&options](const std::string& file) { options.run.schedule = read_schedule(file); },
+  args.add_callback<std::string>(
+          "--schedule",
+          [&options](const std::string& file) { options.run.schedule = read_fault_schedule(file); },
           "Replay the faults in this schedule.json, in cases that otherwise inject random faults")
       .existing_file();
   args.add(
-          "--shrink", options.run.shrink,
+          "--shrink", options.run.max_shrink_tries,
           "When a case with random faults fails, run it at most N more times to find a smaller set of faults that still makes it fail")
-      .from(0, 1000)
+      .in_range(0, 1000)
       .shows_default();
   args.add(
-          "--bundles", options.run.bundles,
+          "--bundles", options.run.max_bundles,
           "Write a reproducer archive (bundle.tar.zst) for at most N unexpected failures. `o2lab repro` replays such a bundle on any host")
-      .from(0, 1000)
+      .in_range(0, 1000)
       .shows_default();
-  args.flag("--fresh", options.run.fresh,
-            "Boot the nodes for every case instead of restoring them from a checkpoint");
-  args.flag("--no-skips", options.no_skips,
-            "Exit with 1 if a case was skipped. Meant for CI, where all kernels and images should be built");
-  args.flag("--keep", options.run.keep, "Stop at the first failure and keep its nodes running until Ctrl-C");
-  args.flag("--no-faults", options.run.no_faults,
-            "Inject no faults, to find cases that pass even without their fault")
+  args.add_flag("--fresh", options.run.without_checkpoints,
+                "Boot the nodes for every case instead of restoring them from a checkpoint");
+  args.add_flag(
+      "--no-skips", options.no_skips,
+      "Exit with 1 if a case was skipped. Meant for CI, where all kernels and images should be built");
+  args.add_flag("--keep", options.run.keep_failed_nodes,
+                "Stop at the first failure and keep its nodes running until Ctrl-C");
+  args.add_flag("--no-faults", options.run.no_faults,
+                "Inject no faults, to find cases that pass even without their fault")
       .group("");
-  args.flag("--naive-disk", options.run.naive_disk,
-            "Let QEMU open the disk image with cache=none: loses writes")
+  args.add_flag("--naive-disk", options.run.naive_disk,
+                "Let QEMU open the disk image with cache=none: loses writes")
       .group("");
   if (!args.parse()) return 0;
-  complete_run_arguments(options, args);
-  return supervised([&](const StopFd& stop) { return run_cases(options, stop); });
+  select_cases_and_apply_defaults(options, args);
+  return run_supervised([&](const StopFd& stop) { return run_cases(options, stop); });
 }
 
 }  // namespace o2lab

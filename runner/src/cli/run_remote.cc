@@ -44,21 +44,22 @@ namespace o2lab {
 namespace {
 
 constexpr const char* kRemoteScriptName = "run.sh";
-constexpr std::array<std::string_view, 4> kFileOptions{"--topology", "--schedule", "--plan", "--expected"};
+constexpr std::array<std::string_view, 4> kOptionsThatNameFiles{"--topology", "--schedule", "--plan",
+                                                                "--expected"};
 /// Time limit for an interrupted remote run to write its reports and exit.
-constexpr std::chrono::seconds kShutdownTimeout = 120s;
+constexpr std::chrono::seconds kRemoteRunShutdownTimeout = 120s;
 /// How long to wait for the remote host to return after the connection is lost, for example by a reboot.
-constexpr Duration kRebootTimeout = 10min;
-constexpr int kConnectionLost = 255;  // exit code of ssh(1)
+constexpr Duration kRemoteHostRebootTimeout = 10min;
+constexpr int kSshConnectionLostExitCode = 255;  // exit code of ssh(1)
 
-std::string remote_script() {
+std::string remote_launcher_script() {
   return R"sh(#!/bin/sh
 # SPDX-License-Identifier: GPL-2.0-or-later
 # `o2lab run --connect qemu+ssh://…` copies this script here and starts it. The run is stopped when stdin closes.
 set -eu
 unset CDPATH
 cd "$(dirname -- "$0")"
-)sh" + host_checks(kRemoteScriptName) +
+)sh" + host_check_script(kRemoteScriptName) +
          R"sh(exec 3<&0 9>lock
 if ! flock -n 9; then
   echo "run.sh: $PWD: another run from the same source tree is in progress on this host: wait for it, or stop it" >&2
@@ -77,57 +78,58 @@ exit "$code"
 // One run on a remote host: uploads the files, runs the cases over SSH, and downloads the results.
 class RemoteRun {
  public:
-  RemoteRun(const OtherHost& host, const RunArguments& options, const StopFd& stop)
+  RemoteRun(const RemoteHost& host, const RunArguments& options, const StopFd& stop)
       : host_(host),
         options_(options),
         stop_(stop),
-        dir_(fmt::format(".cache/o2lab/from/{}-{}", host_info().at("name"),
-                         sha256_of(options.run.repository.native()).substr(0, 8))),
+        remote_work_dir_(fmt::format(".cache/o2lab/from/{}-{}", host_info().at("name"),
+                                     sha256_of(options.run.repository.native()).substr(0, 8))),
         arguments_(remote_arguments(options.line.args)),
-        staging_(options.run.results) {}
+        staging_(options.run.results_dir) {}
 
   int run() {
-    leave_clean(staging_.path(), {});
+    remove_at_exit(staging_.path(), {});
     stage_files();
-    run_checked(ssh("mkdir -p " + dir_ + "/results"), "cannot create the working directory");
+    run_checked(ssh("mkdir -p " + remote_work_dir_ + "/results"), "cannot create the working directory");
     fmt::print(stderr, "o2lab: {}: uploading the o2lab program, kernels and images (changed files only)\n",
                host_.name);
     run_checked(
-        rsync({"--delete", "--exclude=/results", "--exclude=/lock", "--copy-links", (tree_ / "").native(),
-               remote_path("")}),
+        rsync({"--delete", "--exclude=/results", "--exclude=/lock", "--copy-links",
+               (upload_tree_ / "").native(), remote_path("")}),
         "cannot upload the files for the run: check whether another run from this source tree is in progress there");
     if (!options_.resume.empty())
       run_checked(rsync({options_.resume, remote_path("results/")}), "cannot upload the run to resume");
     const int code = run_on_host();
-    started_ = true;
-    if (code == kConnectionLost && !wait_for_host(kRebootTimeout))
+    remote_run_started_ = true;
+    if (code == kSshConnectionLostExitCode && !wait_for_host(kRemoteHostRebootTimeout))
       fail(ErrorKind::environment,
            "{}: the host is still unreachable: the next remote run will download the results of this one",
            host_.name);
-    fetch();
-    if (code == kConnectionLost)
+    download_run_directories();
+    if (code == kSshConnectionLostExitCode)
       fail(ErrorKind::environment, "{}: the connection was lost: continue with `{} run --resume`", host_.name,
-           typed_program());
+           invoked_program_name());
     return stop_.raised() ? kInterrupted : code;
   }
 
  private:
   std::string remote_path(const char* what) const {
     const bool v6 = host_.name.find(':') != std::string::npos;
-    return fmt::format("{}:{}/{}", v6 ? "[" + host_.name + "]" : host_.name, dir_, what);
+    return fmt::format("{}:{}/{}", v6 ? "[" + host_.name + "]" : host_.name, remote_work_dir_, what);
   }
   std::vector<std::string> ssh(const std::string& command) const {
-    std::vector<std::string> out = host_.ssh;
+    std::vector<std::string> out = host_.ssh_argv;
     out.insert(out.end(), {host_.name, command});
     return out;
   }
   /// Returns `command` wrapped in flock(1) on the lock file that run.sh holds on the remote host during a
   /// run. File transfers must not overlap with a run, which reads the uploaded files and writes results.
   std::string with_lock(const std::string& command) const {
-    return fmt::format("flock -w {} {}/lock {}", started_ ? kShutdownTimeout.count() : 0, dir_, command);
+    return fmt::format("flock -w {} {}/lock {}", remote_run_started_ ? kRemoteRunShutdownTimeout.count() : 0,
+                       remote_work_dir_, command);
   }
   std::vector<std::string> rsync(const std::vector<std::string>& arguments) const {
-    std::vector<std::string> out{"rsync", "--archive", "--compress", "--rsh=" + shell_line(host_.ssh),
+    std::vector<std::string> out{"rsync", "--archive", "--compress", "--rsh=" + shell_line(host_.ssh_argv),
                                  "--rsync-path=" + with_lock("rsync")};
     out.insert(out.end(), arguments.begin(), arguments.end());
     return out;
@@ -139,7 +141,7 @@ class RemoteRun {
   void run_checked(const std::vector<std::string>& argv, const char* failure) const {
     Process process = Process::start({argv, {}, {}});
     while (!process.wait(Deadline::in(100ms)))
-      if (stop_.raised() && !started_) fail(ErrorKind::environment, "{}: interrupted", host_.name);
+      if (stop_.raised() && !remote_run_started_) fail(ErrorKind::environment, "{}: interrupted", host_.name);
     if (const ExitStatus status = *process.poll(); !status.ok())
       fail(ErrorKind::environment, "{}: {} ({}: {})", host_.name, failure, argv[0], status.text());
   }
@@ -148,43 +150,44 @@ class RemoteRun {
   void stage_files() {
     const fs::path& repository = options_.run.repository;
     const auto add = [&](const fs::path& name, const fs::path& from) {
-      fs::create_directories((tree_ / name).parent_path());
-      fs::create_symlink(fs::absolute(from), tree_ / name);
+      fs::create_directories((upload_tree_ / name).parent_path());
+      fs::create_symlink(fs::absolute(from), upload_tree_ / name);
     };
     add("bin/o2lab", fs::read_symlink("/proc/self/exe"));
-    add("bin/nbdkit-o2lab-filter.so", filter_module());
+    add("bin/nbdkit-o2lab-filter.so", nbdkit_filter_path());
     add("bin/qemu-o2lab-clock.so", clock_library());
     for (const fs::path& library : loaded_case_libraries()) add("bin/cases" / library.filename(), library);
     for (const char* name : {"lab", "cases", "kernel-config"}) add(name, repository / name);
-    for (const auto& [flavour, hash] : asked_of(options_).kernels)
+    for (const auto& [flavour, hash] : make_run_request(options_).kernel_hashes)
       add(KernelRef(flavour).dir(), KernelRef(flavour).dir(repository));
     std::set<std::string> images{"default"};
     for (const RegisteredCase& one : all_cases())
-      if (is_wanted(options_, one))
-        images.insert(find_topology(topology_in(one.spec, options_.run.topology)).image);
+      if (is_case_selected(options_, one))
+        images.insert(find_topology(effective_topology_name(one.spec, options_.run.topology)).image);
     for (const std::string& image : images)
       if (image_is_built(repository, image))
         add(fs::path("build/image") / image, repository / "build/image" / image);
-    for (const auto& [name, file] : arguments_.files) add(name, file);
-    write_file(tree_ / kRemoteScriptName, remote_script(), 0755);
+    for (const auto& [name, file] : arguments_.files_to_upload) add(name, file);
+    write_file(upload_tree_ / kRemoteScriptName, remote_launcher_script(), 0755);
   }
 
   /// Runs the cases on the remote host and returns the exit code. Ctrl-C closes the stdin of run.sh, which
   /// then interrupts the remote run.
   int run_on_host() const {
-    const TypedCommand typed{options_.line.args, fs::current_path(), options_.run.command};
-    std::vector<std::string> command{"env",
-                                     fmt::format("{}={}", kTypedVariable, json_text(nlohmann::json(typed)))};
-    command.push_back(fmt::format("{}={}", kCalledAs, program_invocation_name));
+    const OriginalCommandLine typed{options_.line.args, fs::current_path(), options_.run.command};
+    std::vector<std::string> command{
+        "env", fmt::format("{}={}", kOriginalCommandVariable, json_text(nlohmann::json(typed)))};
+    command.push_back(fmt::format("{}={}", kInvokedNameEnvVar, program_invocation_name));
     for (char** variable = environ; *variable != nullptr; ++variable)
       if (std::string_view(*variable).starts_with("GTEST_")) command.emplace_back(*variable);
-    command.push_back(dir_ + "/" + kRemoteScriptName);
+    command.push_back(remote_work_dir_ + "/" + kRemoteScriptName);
     if (!options_.resume.empty()) {
       command.insert(command.end(), {"--resume", "results/" + fs::path(options_.resume).filename().native()});
     } else {
       command.insert(command.end(), {"--results", "results"});
-      if (!host_.connect.empty()) command.insert(command.end(), {"--connect", host_.connect});
-      command.insert(command.end(), arguments_.words.begin(), arguments_.words.end());
+      if (!host_.remote_libvirt_uri.empty())
+        command.insert(command.end(), {"--connect", host_.remote_libvirt_uri});
+      command.insert(command.end(), arguments_.args.begin(), arguments_.args.end());
     }
 
     std::array<int, 2> ends{};
@@ -195,8 +198,8 @@ class RemoteRun {
     while (!process.wait(Deadline::in(100ms)) && !stop_.raised()) {
     }
     held_open.reset();
-    const std::optional<ExitStatus> status = process.wait(Deadline::in(kShutdownTimeout));
-    return status && status->signal == 0 ? status->code : kConnectionLost;
+    const std::optional<ExitStatus> status = process.wait(Deadline::in(kRemoteRunShutdownTimeout));
+    return status && status->signal == 0 ? status->code : kSshConnectionLostExitCode;
   }
 
   /// Polls the host every few seconds. Returns true if it becomes reachable within `limit`.
@@ -213,7 +216,7 @@ class RemoteRun {
   }
 
   /// Fetches all run directories from the other host, including those of runs whose connection was lost.
-  void fetch() const {
+  void download_run_directories() const {
     const fs::path downloaded = staging_.path() / "results";
     run_checked(
         rsync({"--exclude=/latest", "--exclude=/.*", remote_path("results/"), (downloaded / "").native()}),
@@ -222,13 +225,13 @@ class RemoteRun {
     for (const fs::directory_entry& entry : fs::directory_iterator(downloaded))
       runs.insert(entry.path().filename());
     for (const fs::path& run : runs) {
-      const fs::path local_dir = options_.run.results / run;
+      const fs::path local_dir = options_.run.results_dir / run;
       std::error_code is_new;  // set unless the run was sent to be resumed
       fs::rename(local_dir, staging_.path() / ("old-" + run.native()), is_new);
       fs::rename(downloaded / run, local_dir);
-      link_latest(options_.run.results, run);
+      update_latest_run_link(options_.run.results_dir, run);
       try {
-        report_anew(local_dir);
+        regenerate_reports(local_dir);
       } catch (const Error& error) {  // the run was interrupted before it had results
         fmt::print(stderr, "o2lab: {}\n", error.what());
       }
@@ -237,18 +240,18 @@ class RemoteRun {
     }
     // The remote copy is deleted last, because the downloaded files stay in a temporary directory until the
     // renames above have succeeded.
-    run_checked(ssh(with_lock("rm -rf " + dir_ + "/results")),
+    run_checked(ssh(with_lock("rm -rf " + remote_work_dir_ + "/results")),
                 "cannot delete the remote copy of the run directory");
   }
 
-  const OtherHost& host_;
+  const RemoteHost& host_;
   const RunArguments& options_;
   const StopFd& stop_;
-  const std::string dir_;  ///< working directory on the remote host, relative to $HOME
+  const std::string remote_work_dir_;  ///< working directory on the remote host, relative to $HOME
   const RemoteArguments arguments_;
   const TemporaryDir staging_;
-  const fs::path tree_ = staging_.path() / "tree";
-  bool started_ = false;  ///< the remote run has started, so there are results to download
+  const fs::path upload_tree_ = staging_.path() / "tree";
+  bool remote_run_started_ = false;  ///< the remote run has started, so there are results to download
 };
 
 }  // namespace
@@ -262,21 +265,21 @@ RemoteArguments remote_arguments(const std::vector<std::string>& args) {
     std::error_code ignored;
     if (args[i].ends_with(".sh") && fs::is_regular_file(args[i], ignored)) {
       const fs::path sent = fs::path("given") / std::to_string(i) / fs::path(args[i]).filename();
-      out.files[sent] = args[i];
-      for (const ScriptFile& used : files_beside(args[i], read_text(args[i]))) {
-        if (used.missing.empty()) {
-          out.files[sent.parent_path() / used.name] = fs::path(args[i]).parent_path() / used.name;
+      out.files_to_upload[sent] = args[i];
+      for (const ScriptFile& used : files_used_by_script(args[i], read_user_text_file(args[i]))) {
+        if (used.skip_reason.empty()) {
+          out.files_to_upload[sent.parent_path() / used.name] = fs::path(args[i]).parent_path() / used.name;
           fmt::print(stderr, "o2lab: {}: sent, because {} uses it\n", used.name, args[i]);
         } else {
           fmt::print(stderr, "o2lab: {}: not sent, although {} uses it: {}\n", used.name, args[i],
-                     used.missing);
+                     used.skip_reason);
         }
       }
-      out.words.push_back(sent);
+      out.args.push_back(sent);
       continue;
     }
-    if (!is_local_option && std::ranges::find(kFileOptions, name) == kFileOptions.end()) {
-      out.words.push_back(args[i]);
+    if (!is_local_option && std::ranges::find(kOptionsThatNameFiles, name) == kOptionsThatNameFiles.end()) {
+      out.args.push_back(args[i]);
       continue;
     }
     const bool value_is_next_argument = equals == std::string::npos && i + 1 < args.size();
@@ -285,16 +288,16 @@ RemoteArguments remote_arguments(const std::vector<std::string>& args) {
     std::error_code error;
     if (fs::is_regular_file(value, error)) {
       const fs::path sent = fs::path("given") / std::to_string(i) / fs::path(value).filename();
-      out.files[sent] = value;
+      out.files_to_upload[sent] = value;
       value = sent;
     }
-    out.words.insert(out.words.end(), {name, value});
+    out.args.insert(out.args.end(), {name, value});
   }
   return out;
 }
 
-int run_remote(const OtherHost& host, const RunArguments& options, const StopFd& stop) {
-  refuse_unknown(options.patterns);
+int run_remote(const RemoteHost& host, const RunArguments& options, const StopFd& stop) {
+  reject_unknown_patterns(options.patterns);
   if (!options.against.empty())
     fail(
         ErrorKind::input,

@@ -14,8 +14,9 @@ namespace o2lab {
 /// The arguments for `o2lab run` on the remote host, without the options that concern only this host, and the
 /// files to upload.
 struct RemoteArguments {
-  std::vector<std::string> words;
-  std::map<fs::path, fs::path> files;  ///< maps the path in the uploaded directory to the local file
+  std::vector<std::string> args;
+  std::map<fs::path, fs::path>
+      files_to_upload;  ///< maps the path in the uploaded directory to the local file
 };
 /// Converts the local command line `args`, which starts with "run", to the arguments for the remote host, and
 /// collects the local files that the arguments name.
@@ -26,6 +27,6 @@ RemoteArguments remote_arguments(const std::vector<std::string>& args);
 /// interruption. The uploaded files stay in ~/.cache/o2lab/from on that host, so that the next run uploads
 /// only changes. Returns the exit code of the run. Throws ErrorKind::environment if the host cannot be
 /// reached or used.
-int run_remote(const OtherHost& host, const RunArguments& options, const StopFd& stop);
+int run_remote(const RemoteHost& host, const RunArguments& options, const StopFd& stop);
 
 }  // namespace o2lab

@@ -30,7 +30,7 @@ class RunStrategy : public Strategy {
   Conclusion conclude(WorkerPool& pool) override;
 
  private:
-  bool is_rate_known(const RegisteredCase& one) const { return rate_ && rate_->answered(one.full_name()); }
+  bool is_rate_known(const RegisteredCase& one) const { return rate_ && rate_->is_decided(one.full_name()); }
   void print_progress(const CaseResult& result);
 
   const RunArguments& options_;
@@ -40,7 +40,7 @@ class RunStrategy : public Strategy {
   const int repeat_;
   WorkerPool::Limits limits_;
   const Rounds::Fits fits_;
-  std::optional<RateQuestion> rate_;  ///< set with --until-confident
+  std::optional<RateEstimator> rate_;  ///< set with --until-confident
   std::optional<Rounds> rounds_;
   int finished_ = 0, total_ = 0;  ///< numbers of trials
 };

@@ -13,7 +13,7 @@ using testing::ElementsAre;
 class RunStrategyTest : public StrategyTest {
  protected:
   RunStrategyTest() {
-    options_.run.repository = options_.run.results = dir_.path();
+    options_.run.repository = options_.run.results_dir = dir_.path();
     options_.planned = {{"Fake.Short", 1s}, {"Fake.Long", 60s}};
   }
   /// Returns the exit code. GoogleTest cannot run inside a test, so this does not use RunStrategy::run().
@@ -56,14 +56,14 @@ TEST_F(RunStrategyTest, UntilFailCompletesTheRoundOfTheFailure) {
 }
 
 TEST_F(RunStrategyTest, KeepStopsAtTheFirstFailureAndMarksTheRunUnfinished) {
-  options_.run.keep = true;
+  options_.run.keep_failed_nodes = true;
   EXPECT_EQ(run_cases([](const Trial&) { return timed_out(); }), 1);
   EXPECT_THAT(pool_->each(&Trial::test), ElementsAre("Fake.Long"));
   EXPECT_THAT(pool_->result().unfinished, testing::HasSubstr("1 of 2 results"));
 }
 
 TEST_F(RunStrategyTest, DoesNotRepeatAResultFromBeforeResume) {
-  earlier_.kept = {recorded("Fake.Long")};
+  earlier_.finished_results = {recorded("Fake.Long")};
   run_cases(all_pass);
   EXPECT_THAT(pool_->each(&Trial::test), ElementsAre("Fake.Short"));
 }

@@ -8,8 +8,8 @@
 
 namespace o2lab {
 
-Schedule read_schedule(const fs::path& file) {
-  const std::string text = read_text(file);
+Schedule read_fault_schedule(const fs::path& file) {
+  const std::string text = read_user_text_file(file);
   try {
     return schedule_from_json(nlohmann::json::parse(text));
   } catch (const nlohmann::json::exception& error) {

@@ -9,6 +9,6 @@ namespace o2lab {
 
 /// Reads the schedule.json of a case, which lists the injected faults. Throws ErrorKind::input, with the file
 /// name, if the file is invalid.
-Schedule read_schedule(const fs::path& file);
+Schedule read_fault_schedule(const fs::path& file);
 
 }  // namespace o2lab

@@ -22,26 +22,26 @@
 
 namespace o2lab {
 
-void refuse_unknown(const std::vector<std::string>& patterns) {
+void reject_unknown_patterns(const std::vector<std::string>& patterns) {
   for (const std::string& pattern : patterns)
     if (std::none_of(all_cases().begin(), all_cases().end(),
-                     [&](const RegisteredCase& one) { return pattern_matches(pattern, one.full_name()); }))
-      refuse_case_name(pattern);
+                     [&](const RegisteredCase& one) { return wildcard_matches(pattern, one.full_name()); }))
+      reject_unmatched_pattern(pattern);
 }
 
-void refuse_invalid_scripts(const CaseChoice& choice) {
+void reject_unloadable_scripts(const CaseChoice& choice) {
   for (const RegisteredCase& one : invalid_scripts())
-    if (is_wanted(choice, one))
+    if (is_case_selected(choice, one))
       fail(ErrorKind::input, "{} is selected, but cannot be loaded: fix or remove {}", one.full_name(),
            one.spec.file);
 }
 
-static void check_scripts(const CaseChoice& choice, const fs::path& repository) {
-  refuse_invalid_scripts(choice);
+static void validate_selected_scripts(const CaseChoice& choice, const fs::path& repository) {
+  reject_unloadable_scripts(choice);
   for (const RegisteredCase& one : all_cases()) {
-    if (!one.spec.file.ends_with(".sh") || !is_wanted(choice, one)) continue;
+    if (!one.spec.file.ends_with(".sh") || !is_case_selected(choice, one)) continue;
     const auto check_kernel = [&](const char* key, const std::string& kernel) {
-      if (const std::string error = flavour_problem(repository, kernel); !error.empty())
+      if (const std::string error = flavour_error(repository, kernel); !error.empty())
         fail(ErrorKind::input, "{}: {}: {}: {}", one.spec.file, key, kernel, error);
     };
     if (!one.spec.flavour.empty()) check_kernel("Kernel", one.spec.flavour);
@@ -55,47 +55,47 @@ static void check_scripts(const CaseChoice& choice, const fs::path& repository) 
   }
 }
 
-bool is_wanted(const CaseChoice& choice, const RegisteredCase& one) {
+bool is_case_selected(const CaseChoice& choice, const RegisteredCase& one) {
   const std::string name = one.full_name();
   const auto& patterns = choice.patterns;
   if (std::find(patterns.begin(), patterns.end(), name) != patterns.end()) return true;
   if (choice.selection == "lab-test" && one.spec.selection == Selection::nightly) return false;
   return patterns.empty() || std::any_of(patterns.begin(), patterns.end(), [&](const std::string& pattern) {
-           return pattern_matches(pattern, name);
+           return wildcard_matches(pattern, name);
          });
 }
 
-std::vector<const RegisteredCase*> wanted_cases(const CaseChoice& choice) {
+std::vector<const RegisteredCase*> cases_selected_by(const CaseChoice& choice) {
   std::vector<const RegisteredCase*> out;
   for (const RegisteredCase& one : all_cases())
-    if (is_wanted(choice, one)) out.push_back(&one);
+    if (is_case_selected(choice, one)) out.push_back(&one);
   return out;
 }
 
-std::string lacks_image(const RunOptions& run_options, const CaseSpec& spec) {
+std::string missing_image_reason(const RunOptions& run_options, const CaseSpec& spec) {
   const std::string image = spec.topology.empty() ? "default" : find_topology(spec.topology).image;
-  if (find_topology(topology_in(spec, run_options.topology)).image != image)
+  if (find_topology(effective_topology_name(spec, run_options.topology)).image != image)
     return fmt::format("needs nodes with the {} image: topology {} uses a different image", image,
                        run_options.topology);
   // A missing default image is no reason to skip one case, because it makes the whole run fail.
   if (image == "default" || image_is_built(run_options.repository, image)) return {};
-  return fmt::format("needs the {} image: {}", image, command_for_image(image));
+  return fmt::format("needs the {} image: {}", image, image_build_command(image));
 }
 
 void require_image(RunOptions run_options, const std::string& topology, const CaseSpec& spec) {
   run_options.topology = topology;
   load_image(run_options.repository, "default");
-  if (std::string reason = lacks_image(run_options, spec); !reason.empty())
+  if (std::string reason = missing_image_reason(run_options, spec); !reason.empty())
     fail(ErrorKind::environment, "{}", reason);
 }
 
-std::string why_skipped(const RunOptions& run_options, const CaseSpec& spec) {
+std::string case_skip_reason(const RunOptions& run_options, const CaseSpec& spec) {
   const fs::path& repository = run_options.repository;
-  if (std::string reason = lacks_servers(spec); !reason.empty()) return reason;
+  if (std::string reason = servers_unavailable_reason(spec); !reason.empty()) return reason;
   if (spec.repro_only)
-    return fmt::format("needs a kernel with its own patches: {} repro {}", typed_program(),
+    return fmt::format("needs a kernel with its own patches: {} repro {}", invoked_program_name(),
                        fs::path(spec.file).parent_path().filename().native());
-  const std::string& flavour = flavour_in(spec, run_options.flavour);
+  const std::string& flavour = effective_flavour(spec, run_options.flavour);
   // The kernel selected by --kernel counts as available: if it is missing, the whole run fails instead of
   // skipping cases.
   const auto is_available = [&](const std::string& one) {
@@ -106,11 +106,11 @@ std::string why_skipped(const RunOptions& run_options, const CaseSpec& spec) {
   if (is_available(flavour)) {
     const KernelBuild kernel = load_kernel(repository, flavour);
     for (const std::string& part : {tested_part(kernel, spec), spec.from_part})
-      if (std::string reason = lacks_part(kernel, part); !reason.empty()) return reason;
+      if (std::string reason = missing_part_reason(kernel, part); !reason.empty()) return reason;
   }
-  for (const std::string& one : flavours_of(run_options, spec))
-    if (!is_available(one)) return fmt::format("needs the {} kernel: {}", one, command_for_kernel(one));
-  if (std::string reason = lacks_image(run_options, spec); !reason.empty() || spec.stack.empty())
+  for (const std::string& one : kernel_flavours_for_case(run_options, spec))
+    if (!is_available(one)) return fmt::format("needs the {} kernel: {}", one, kernel_build_command(one));
+  if (std::string reason = missing_image_reason(run_options, spec); !reason.empty() || spec.stack.empty())
     return reason;
   ClusterPlan plan;
   plan.topology = topology_of_case(spec, run_options.topology);
@@ -118,12 +118,12 @@ std::string why_skipped(const RunOptions& run_options, const CaseSpec& spec) {
   const ImageBuild image = load_image(repository, plan.topology.image);
   plan.kernel = &kernel;
   plan.image = &image;
-  return stack_lacks(plan);
+  return stack_requirements_error(plan);
 }
 
-void select_by_stack(CaseChoice& choice, const std::string& run_topology, bool every_case) {
+void select_cases_by_cluster_stack(CaseChoice& choice, const std::string& run_topology, bool every_case) {
   StackChoice stack_choice{choice.stacks, choice.file_systems};
-  if (!run_topology.empty() && run_topology != kShortTimeouts) {
+  if (!run_topology.empty() && run_topology != kShortTimeoutsTopology) {
     const Topology topology = find_topology(run_topology);
     if (stack_choice.stacks.empty() && topology.stack != Topology().stack)
       stack_choice.stacks = {topology.stack};
@@ -131,37 +131,37 @@ void select_by_stack(CaseChoice& choice, const std::string& run_topology, bool e
       stack_choice.file_systems = {topology.file_system};
   }
   choice.patterns =
-      choose_stacks(stack_choice, choice.patterns, every_case || choice.selection != "lab-test");
+      select_case_variants(stack_choice, choice.patterns, every_case || choice.selection != "lab-test");
 }
 
 void add_stack_options(Args& args, std::vector<std::string>& stacks, std::vector<std::string>& file_systems) {
   args.add(
           "--stack", stacks,
           "Cluster stack: o2cb, o2cb-user, pacemaker, dlm (corosync and the kernel's DLM), or controld (dlm under Pacemaker). Commands that run cases accept a comma-separated list. Default: the stack of the topology or of each case")
-      .with_commas();
+      .comma_separated();
   args.add(
           "--fs", file_systems,
           "File system: ocfs2, or gfs2 (on the dlm stack). Commands that run cases accept both, separated by a comma")
-      .with_commas();
+      .comma_separated();
 }
 
-void choose_cases(CaseChoice& choice, const RunOptions& run) {
+void load_and_select_cases(CaseChoice& choice, const RunOptions& run) {
   load_cases();
   for (std::string& pattern : choice.patterns)
     if (pattern.ends_with(".sh")) pattern = register_script(pattern);
-  choice.named = choice.patterns;
-  expand_suites(choice.patterns);
-  check_scripts(choice, run.repository);
-  select_by_stack(choice, run.topology, false);
+  choice.typed_patterns = choice.patterns;
+  expand_suite_names(choice.patterns);
+  validate_selected_scripts(choice, run.repository);
+  select_cases_by_cluster_stack(choice, run.topology, false);
 }
 
 std::string default_topology(const CaseChoice& choice, const RunOptions& run) {
   const auto clock_is_accelerated = [&] {
-    return !run.clock.value_or(default_pace(resolve(run.accel).accel, run.connect)).real();
+    return !run.clock.value_or(default_clock_speed(resolve(run.accel).accel, run.libvirt_uri)).is_real_time();
   };
   const std::vector<RegisteredCase>& all = all_cases();
   const bool uses_lab_time = std::any_of(all.begin(), all.end(), [&](const RegisteredCase& one) {
-    return !one.spec.real_time && is_wanted(choice, one);
+    return !one.spec.real_time && is_case_selected(choice, one);
   });
   return choice.selection == "nightly" || (uses_lab_time && clock_is_accelerated()) ? "kernel-defaults" : "";
 }

@@ -16,37 +16,38 @@ struct CaseChoice {
   std::vector<std::string> patterns;
   std::string selection = "lab-test";
   std::vector<std::string> stacks, file_systems;  ///< the values of --stack and --fs
-  std::vector<std::string> named = {};  ///< the patterns as typed; script paths are replaced by case names
+  std::vector<std::string> typed_patterns =
+      {};  ///< the patterns as typed; script paths are replaced by case names
 };
 /// Declares the options --stack (cluster stack) and --fs (file system).
 void add_stack_options(Args& args, std::vector<std::string>& stacks, std::vector<std::string>& file_systems);
 /// Loads all cases. Then rewrites `choice.patterns`: script paths and suite names become case patterns, and
 /// --stack and --fs are applied. Throws ErrorKind::input if a script names a kernel or topology that does not
 /// exist.
-void choose_cases(CaseChoice& choice, const RunOptions& run);
+void load_and_select_cases(CaseChoice& choice, const RunOptions& run);
 
 /// Throws ErrorKind::input if a selected script in cases/ cannot be loaded. Without this check, the run could
 /// pass without running that script.
-void refuse_invalid_scripts(const CaseChoice& choice);
+void reject_unloadable_scripts(const CaseChoice& choice);
 /// Throws ErrorKind::input if one of the patterns matches no case.
-void refuse_unknown(const std::vector<std::string>& patterns);
+void reject_unknown_patterns(const std::vector<std::string>& patterns);
 /// Returns true if the case should run. A case whose full name is given always runs. Any other case must be
 /// in the set chosen by --selection and, if patterns are given, match one of them.
-bool is_wanted(const CaseChoice& choice, const RegisteredCase& one);
-std::vector<const RegisteredCase*> wanted_cases(const CaseChoice& choice);
+bool is_case_selected(const CaseChoice& choice, const RegisteredCase& one);
+std::vector<const RegisteredCase*> cases_selected_by(const CaseChoice& choice);
 
 /// Returns why the image that the case needs is unavailable, or an empty string if it is available.
-std::string lacks_image(const RunOptions& run_options, const CaseSpec& spec);
+std::string missing_image_reason(const RunOptions& run_options, const CaseSpec& spec);
 /// Throws ErrorKind::environment if the guest image for the nodes of this case is not built. This early check
 /// spares the user a kernel build that would be followed by the same error.
 void require_image(RunOptions run_options, const std::string& topology, const CaseSpec& spec);
 /// Returns why `o2lab run` must skip the case on this host, for example because its kernel is not built.
 /// Returns an empty string if the case can run.
-std::string why_skipped(const RunOptions& run_options, const CaseSpec& spec);
+std::string case_skip_reason(const RunOptions& run_options, const CaseSpec& spec);
 
 /// Replaces `choice.patterns` by the matching cases for the cluster stacks and file systems given by --stack
 /// and --fs, or else by `topology`. If `every_case` is set, --selection is ignored.
-void select_by_stack(CaseChoice& choice, const std::string& topology, bool every_case);
+void select_cases_by_cluster_stack(CaseChoice& choice, const std::string& topology, bool every_case);
 
 /// Returns the topology that `o2lab run` and `o2lab bisect` use without --topology. The result is
 /// "kernel-defaults" (the kernel's long default timeouts) for the nightly selection, and whenever the nodes'

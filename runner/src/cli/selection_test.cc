@@ -18,7 +18,7 @@ std::string topology_for(const std::string& name, const char* clock, const char*
   static const bool added = register_test_case("Case", false) && register_test_case("Script", true);
   EXPECT_TRUE(added);
   RunOptions run;
-  run.clock = pace_from(clock);
+  run.clock = parse_clock_speed(clock);
   return default_topology({{"SelectionTest." + name}, selection, {}, {}}, run);
 }
 

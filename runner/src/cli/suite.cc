@@ -18,8 +18,8 @@ namespace {
 /// Returns the directory given by --suite. Throws if the directory is unusable, if --connect names a remote
 /// host, or if the "suite" image is not built. These checks run before the directory is copied.
 fs::path validated_suite_dir(const RunArguments& options) {
-  fs::path dir = suite_folder(options.suite);
-  if (other_host(options.run.connect))
+  fs::path dir = suite_directory(options.suite);
+  if (parse_remote_host(options.run.libvirt_uri))
     fail(ErrorKind::input, "--suite is not supported with a remote --connect: run the command on that host");
   load_image(options.run.repository, "suite");
   return dir;
@@ -31,18 +31,18 @@ void add_suite_options(Args& args, RunArguments& options) {
   const Args::Option suite = args.add(
       "--suite", options.suite,
       "Run an external test suite. Every node gets a writable copy of this directory at the same path, and the command after -- runs in it: o2lab run --suite DIR -- ./run-tests -v");
-  suite.excludes(args.option("--selection"));
+  suite.excludes(args.declared_option("--selection"));
   args.add("--on", options.node, "Nodes that run the suite's command: node1 or all")
       .one_of({"node1", "all"})
       .shows_default("node1")
       .needs(suite);
-  args.add_with<int>(
+  args.add_callback<int>(
           "--timeout", [&options](int seconds) { options.limit = std::chrono::seconds(seconds); },
           "Timeout for the suite's command in seconds. Default: 900")
-      .from(1, 86400 * 7)
+      .in_range(1, 86400 * 7)
       .needs(suite);
 
-  std::vector<std::string>& words = args.words();
+  std::vector<std::string>& words = args.arguments();
   const auto dashes = std::find(words.begin(), words.end(), "--");
   const bool has_suite = std::any_of(words.begin(), dashes, [](const std::string& word) {
     return word == "--suite" || word.starts_with("--suite=");
@@ -52,7 +52,7 @@ void add_suite_options(Args& args, RunArguments& options) {
   words.erase(dashes, words.end());
 }
 
-void check_suite(const RunArguments& options) {
+void validate_suite_options(const RunArguments& options) {
   if (options.suite.empty()) return;
   if (!options.patterns.empty())
     fail(ErrorKind::input,
@@ -62,16 +62,17 @@ void check_suite(const RunArguments& options) {
     fail(ErrorKind::input, "--suite runs on o2cb only: the `suite` image has no other cluster stack");
   if (options.command.empty())
     fail(ErrorKind::input, "--suite {0}: the command is missing: use {1} run --suite {0} -- COMMAND",
-         options.suite, typed_program());
+         options.suite, invoked_program_name());
 }
 
-SuiteOfUser::SuiteOfUser(const RunArguments& given, const StopFd& stop)
+ExternalSuite::ExternalSuite(const RunArguments& given, const StopFd& stop)
     : options_(given),
-      dir_(validated_suite_dir(given)),
-      image_(dir_, find_topology(given.run.topology.empty() ? "three-node" : given.run.topology), stop) {
-  options_.patterns = {register_suite({dir_, remote_command(given.command), given.node == "all",
-                                       given.limit.value_or(SuiteProgram::kTimeLimit)},
-                                      image_.topology())};
+      suite_dir_(validated_suite_dir(given)),
+      image_(suite_dir_, find_topology(given.run.topology.empty() ? "three-node" : given.run.topology),
+             stop) {
+  options_.patterns = {register_suite({suite_dir_, join_remote_command(given.command), given.node == "all",
+                                       given.limit.value_or(SuiteProgram::kDefaultTimeLimit)},
+                                      image_.topology_file_path())};
   options_.run.topology.clear();  // the case has its own topology
 }
 

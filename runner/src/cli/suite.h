@@ -12,21 +12,21 @@ namespace o2lab {
 void add_suite_options(Args& args, RunArguments& options);
 /// Throws ErrorKind::input if --suite is given without a command, or together with case names, --stack or
 /// --fs.
-void check_suite(const RunArguments& options);
+void validate_suite_options(const RunArguments& options);
 
 /// The user's external suite. The constructor registers the suite as a case and packs its directory into a
 /// disk image for the nodes.
-class SuiteOfUser {
+class ExternalSuite {
  public:
   /// Throws if the suite's directory cannot be packed (see SuiteImage). Throws ErrorKind::environment if the
   /// "suite" guest image is not built.
-  SuiteOfUser(const RunArguments& given, const StopFd& stop);
+  ExternalSuite(const RunArguments& given, const StopFd& stop);
   /// Returns the options passed to the constructor, with the external suite as the only selected case.
   const RunArguments& options() const { return options_; }
 
  private:
   RunArguments options_;
-  const fs::path dir_;
+  const fs::path suite_dir_;
   const SuiteImage image_;
 };
 

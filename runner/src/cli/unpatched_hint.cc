@@ -14,11 +14,11 @@ namespace o2lab {
 
 namespace {
 
-bool needs_membership_series(const CaseSpec& spec) {
+bool needs_membership_patches(const CaseSpec& spec) {
   return !spec.part.empty() || !spec.from_part.empty() || spec.heartbeat_mode == HeartbeatMode::user;
 }
 
-bool names_script(const std::vector<std::string>& named, const RegisteredCase& one) {
+bool is_script_named_by_user(const std::vector<std::string>& named, const RegisteredCase& one) {
   const std::string name = one.full_name();
   return one.spec.file.ends_with(".sh") && std::ranges::any_of(named, [&](const std::string& given) {
            // A case that runs on a cluster stack other than its default is named "Suite.Name/STACK".
@@ -36,10 +36,10 @@ bool always_passed(const std::string& name, const std::vector<CaseResult>& resul
   return passed;
 }
 
-std::string script_hint(const RunOptions& run, const CaseSpec& spec) {
+std::string unpatched_kernel_hint_for_script(const RunOptions& run, const CaseSpec& spec) {
   KernelBuild kernel;
   try {
-    kernel = load_kernel(run.repository, flavour_in(spec, run.flavour));
+    kernel = load_kernel(run.repository, effective_flavour(spec, run.flavour));
   } catch (const Error&) {
     return "";  // The kernel was removed during the run. The reports must still be written.
   }
@@ -51,27 +51,27 @@ std::string script_hint(const RunOptions& run, const CaseSpec& spec) {
 
 }  // namespace
 
-std::string hint_for_passed_script(const RunOptions& run, const std::vector<std::string>& named,
-                                   const std::vector<CaseResult>& results) {
+std::string hint_to_rerun_script_unpatched(const RunOptions& run, const std::vector<std::string>& named,
+                                           const std::vector<CaseResult>& results) {
   for (const RegisteredCase& one : all_cases()) {
-    if (!names_script(named, one) || needs_membership_series(one.spec) ||
+    if (!is_script_named_by_user(named, one) || needs_membership_patches(one.spec) ||
         !always_passed(one.full_name(), results))
       continue;
-    if (std::string hint = script_hint(run, one.spec); !hint.empty()) return hint;
+    if (std::string hint = unpatched_kernel_hint_for_script(run, one.spec); !hint.empty()) return hint;
   }
   return "";
 }
 
-std::string hint_for_unreproduced_bug(const Bug& bug, const KernelBuild& bad) {
+std::string hint_to_rerun_bug_unpatched(const Bug& bug, const KernelBuild& bad) {
   const RegisteredCase* one = find_case(bug.case_name);
-  if (bug.bad.series_end == "none" || !has_patches(bad) ||
-      (one != nullptr && needs_membership_series(one->spec)))
+  if (bug.bad_kernel.last_series_part == "none" || !has_patches(bad) ||
+      (one != nullptr && needs_membership_patches(one->spec)))
     return "";
   const std::string unpatched = unpatched_name_of(bad);
   return "not reproduced on a patched kernel; to test the unpatched one, " +
          (is_debian_name(unpatched)
-              ? fmt::format("run `{} repro {} --kernel {}`", typed_program(), bug.id, unpatched)
-              : fmt::format("set series_end = \"none\" in [bad] of {}", bug.file.native()));
+              ? fmt::format("run `{} repro {} --kernel {}`", invoked_program_name(), bug.id, unpatched)
+              : fmt::format("set series_end = \"none\" in [bad] of {}", bug.toml_file.native()));
 }
 
 }  // namespace o2lab

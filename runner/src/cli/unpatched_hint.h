@@ -16,12 +16,12 @@ namespace o2lab {
 /// Returns a hint to try the unpatched kernel, if a script case that the user named on the command line
 /// passed every time on a patched kernel. Only the first such script gets a hint. Returns an empty string if
 /// there is none.
-std::string hint_for_passed_script(const RunOptions& run, const std::vector<std::string>& named,
-                                   const std::vector<CaseResult>& results);
+std::string hint_to_rerun_script_unpatched(const RunOptions& run, const std::vector<std::string>& named,
+                                           const std::vector<CaseResult>& results);
 
 /// Returns a hint to try the unpatched kernel, for a bug that did not reproduce on the supposedly buggy
 /// kernel `bad`. Returns an empty string if `bad` has no patches besides those that the bug's reproducer
 /// needs.
-std::string hint_for_unreproduced_bug(const Bug& bug, const KernelBuild& bad);
+std::string hint_to_rerun_bug_unpatched(const Bug& bug, const KernelBuild& bad);
 
 }  // namespace o2lab

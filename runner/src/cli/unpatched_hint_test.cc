@@ -34,30 +34,31 @@ TEST(UnpatchedHint, IsGivenForAScriptThatPassedOnAPatchedKernel) {
   RunOptions run;
   run.repository = dir.path();
   run.flavour = "stock";
-  EXPECT_EQ(hint_for_passed_script(run, {results[0].full_name()}, results),
+  EXPECT_EQ(hint_to_rerun_script_unpatched(run, {results[0].full_name()}, results),
             "hint-report.sh passed on a patched kernel; to test the unpatched one, use `--kernel debian`");
-  EXPECT_EQ(hint_for_passed_script(run, {}, results), "") << "the user did not name it";
+  EXPECT_EQ(hint_to_rerun_script_unpatched(run, {}, results), "") << "the user did not name it";
   run.flavour = "debian";
-  EXPECT_EQ(hint_for_passed_script(run, {results[0].full_name()}, results), "");
+  EXPECT_EQ(hint_to_rerun_script_unpatched(run, {results[0].full_name()}, results), "");
   run.flavour = "stock";
   results.push_back(results[0]);
   results[1].verdict = Verdict::fail;
-  EXPECT_EQ(hint_for_passed_script(run, {results[0].full_name()}, results), "") << "it reproduced once";
+  EXPECT_EQ(hint_to_rerun_script_unpatched(run, {results[0].full_name()}, results), "")
+      << "it reproduced once";
 }
 
 TEST(UnpatchedHint, IsGivenForABugThatDidNotReproduceOnAPatchedKernel) {
   Bug bug;
   bug.id = "mine";
-  bug.file = "mine/bug.toml";
+  bug.toml_file = "mine/bug.toml";
   KernelBuild bad;
   bad.info = build_json("stock", 83);
-  EXPECT_THAT(hint_for_unreproduced_bug(bug, bad), EndsWith(" repro mine --kernel debian`"));
+  EXPECT_THAT(hint_to_rerun_bug_unpatched(bug, bad), EndsWith(" repro mine --kernel debian`"));
   bad.info = build_json("debug", 83);
-  EXPECT_THAT(hint_for_unreproduced_bug(bug, bad),
+  EXPECT_THAT(hint_to_rerun_bug_unpatched(bug, bad),
               EndsWith("set series_end = \"none\" in [bad] of mine/bug.toml"));
-  bug.bad.series_end = "none";
+  bug.bad_kernel.last_series_part = "none";
   bad.info = build_json("stock", 1);
-  EXPECT_EQ(hint_for_unreproduced_bug(bug, bad), "") << "the patch is the bug's own";
+  EXPECT_EQ(hint_to_rerun_bug_unpatched(bug, bad), "") << "the patch is the bug's own";
 }
 
 }  // namespace unpatched_hint_test

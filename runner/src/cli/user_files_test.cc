@@ -40,7 +40,8 @@ std::string utf16(std::string_view text, bool big_endian) {
     for (const bool high : {big_endian, !big_endian}) out += static_cast<char>(high ? unit >> 8 : unit);
   };
   put(0xFEFF);
-  for (; !text.empty(); text.remove_prefix(first_char(text).length)) put(first_char(text).code);
+  for (; !text.empty(); text.remove_prefix(decode_first_utf8_char(text).length))
+    put(decode_first_utf8_char(text).code);
   return out;
 }
 
@@ -92,7 +93,7 @@ void damage(std::string& text, std::mt19937& random) {
 // Each of the following readers returns what it has parsed, as text.
 std::string topology(const fs::path& file) {
   const Topology read = load_topology(file);
-  EXPECT_EQ(parse_topology(with_suite_image(read_text(file)), file).image, "suite");
+  EXPECT_EQ(parse_topology(topology_text_with_suite_image(read_user_text_file(file)), file).image, "suite");
   return json_text(nlohmann::json(read));
 }
 
@@ -105,25 +106,27 @@ std::string topology(const fs::path& file) {
 
 std::string bug(const fs::path& file) {
   const Bug read = load_bug(file.parent_path() / "../../..", "one");
-  return read.title + read.symptom.verdict;
+  return read.title + read.symptom.finding_regex;
 }
 
 std::string expected(const fs::path& file) {
   CaseResult result;
   result.suite = result.name = "A";
   result.verdict = Verdict::pass;
-  ExpectedFailures(file, {"A.A"}, today(), [](const auto&, const auto&) { return true; }).judge(result);
+  ExpectedFailures(file, {"A.A"}, today(), [](const auto&, const auto&) {
+    return true;
+  }).apply_to_result(result);
   return result.unexpected_pass ? "known" : "";
 }
 
 std::string script(const fs::path& file) {
-  const CaseSpec spec = script_spec(file, read_text(file));
+  const CaseSpec spec = script_spec(file, read_user_text_file(file));
   return fmt::format("{} {} {} {}", spec.nodes, spec.guards, spec.kernels.size(),
-                     parse_script(read_text(file)).ignored_negation);
+                     parse_script(read_user_text_file(file)).first_ineffective_negation_line);
 }
 
 std::string schedule(const fs::path& file) {
-  return json_text(to_json(read_schedule(file)));
+  return json_text(to_json(read_fault_schedule(file)));
 }
 
 std::string plan(const fs::path& file) {
@@ -131,7 +134,7 @@ std::string plan(const fs::path& file) {
 }
 
 std::string results(const fs::path& file) {
-  const TestReport report = read_suite({file, file.parent_path(), file / "none"});
+  const TestReport report = read_suite_results({file, file.parent_path(), file / "none"});
   std::string out;
   for (const TestResult& test : report.tests) out += fmt::format("{}={};", test.name, name_of(test.outcome));
   return out + std::to_string(report.problems.size());

@@ -18,7 +18,7 @@ namespace o2lab {
 
 namespace {
 
-constexpr const char* kInfo = "checkpoint.json";
+constexpr const char* kCheckpointInfoFile = "checkpoint.json";
 constexpr std::chrono::hours kMaxUnusedAge = std::chrono::days(14);
 
 /// Returns the disk space that the files in a directory occupy. Holes do not count.
@@ -60,7 +60,7 @@ nlohmann::json events_to_replay(const std::vector<Event>& timeline) {
   return out;
 }
 
-bool failed_lately(const fs::path& mark, const std::vector<fs::path>& builds) {
+bool has_recent_failure_marker(const fs::path& mark, const std::vector<fs::path>& builds) {
   struct stat marked {};
   if (::stat(mark.c_str(), &marked) != 0) return false;
   const auto at = [](const timespec& t) { return std::pair(t.tv_sec, t.tv_nsec); };
@@ -80,7 +80,7 @@ void replay_events(const Checkpoint& from, EventLog& log) {
   }
 }
 
-UniqueFd CheckpointStore::lock(const std::string& key, int kind) const {
+UniqueFd CheckpointStore::try_lock_checkpoint(const std::string& key, int kind) const {
   std::error_code error;
   fs::create_directories(dir_, error);
   // Checkpoints contain guest memory, so only the owner may read them.
@@ -95,18 +95,18 @@ UniqueFd CheckpointStore::lock(const std::string& key, int kind) const {
 }
 
 std::optional<CheckpointStore::Found> CheckpointStore::find(const std::string& key) {
-  UniqueFd held = lock(key, LOCK_SH);
+  UniqueFd held = try_lock_checkpoint(key, LOCK_SH);
   if (!held) return std::nullopt;
   const fs::path dir = dir_ / key;
-  const auto info = nlohmann::json::parse(read_file_or_empty(dir / kInfo), nullptr, false);
+  const auto info = nlohmann::json::parse(read_file_or_empty(dir / kCheckpointInfoFile), nullptr, false);
   if (!info.is_object()) return std::nullopt;
   std::error_code ignored;
-  fs::last_write_time(dir / kInfo, fs::file_time_type::clock::now(), ignored);
+  fs::last_write_time(dir / kCheckpointInfoFile, fs::file_time_type::clock::now(), ignored);
   return Found{std::move(held), Checkpoint{dir, info}};
 }
 
-std::optional<CheckpointStore::Making> CheckpointStore::begin(const std::string& key) {
-  UniqueFd held = lock(key, LOCK_EX);
+std::optional<CheckpointStore::Writer> CheckpointStore::begin(const std::string& key) {
+  UniqueFd held = try_lock_checkpoint(key, LOCK_EX);
   if (!held) return std::nullopt;
   const fs::path target = dir_ / key;
   const fs::path partial = dir_ / (key + ".part");
@@ -114,26 +114,26 @@ std::optional<CheckpointStore::Making> CheckpointStore::begin(const std::string&
   for (const fs::path& old : {target, partial}) fs::remove_all(old, error);
   fs::create_directory(partial, error);
   if (error) fail(ErrorKind::infra, "{}: cannot be created: {}", partial.native(), error.message());
-  return Making(std::move(held), partial, target);
+  return Writer(std::move(held), partial, target);
 }
 
-CheckpointStore::Making::Making(UniqueFd lock, fs::path partial, fs::path target)
+CheckpointStore::Writer::Writer(UniqueFd lock, fs::path partial, fs::path target)
     : lock_(std::move(lock)), partial_(std::move(partial)), target_(std::move(target)) {}
 
-CheckpointStore::Making::~Making() {
+CheckpointStore::Writer::~Writer() {
   std::error_code ignored;
   if (lock_) fs::remove_all(partial_, ignored);
 }
 
-void CheckpointStore::Making::complete(const nlohmann::json& info) {
-  write_file(partial_ / kInfo, json_text(info, 2) + "\n");
+void CheckpointStore::Writer::complete(const nlohmann::json& info) {
+  write_file(partial_ / kCheckpointInfoFile, json_text(info, 2) + "\n");
   std::error_code error;
   fs::rename(partial_, target_, error);
   if (error) fail(ErrorKind::infra, "{}: cannot be renamed: {}", partial_.native(), error.message());
 }
 
 void CheckpointStore::remove(const std::string& key) {
-  const UniqueFd held = lock(key, LOCK_EX);
+  const UniqueFd held = try_lock_checkpoint(key, LOCK_EX);
   std::error_code ignored;
   if (held) fs::remove_all(dir_ / key, ignored);
 }
@@ -143,11 +143,12 @@ void CheckpointStore::remove_unused(std::chrono::hours since) const {
   std::error_code error;
   std::vector<std::pair<std::string, UniqueFd>> held;
   for (const auto& entry : fs::directory_iterator(dir_, error)) {
-    if (entry.last_write_time(error) > used || fs::last_write_time(entry.path() / kInfo, error) > used)
+    if (entry.last_write_time(error) > used ||
+        fs::last_write_time(entry.path() / kCheckpointInfoFile, error) > used)
       return;
     if (entry.path().extension() != ".lock") continue;
     const std::string key = entry.path().stem();
-    held.emplace_back(key, lock(key, LOCK_EX));
+    held.emplace_back(key, try_lock_checkpoint(key, LOCK_EX));
     if (!held.back().second) return;
   }
   if (held.empty()) return;
@@ -170,10 +171,11 @@ void CheckpointStore::prune(uint64_t max_bytes) {
     if (!entry.is_directory()) continue;
     const std::string key = entry.path().stem();
     if (entry.path().extension() == ".part") {
-      if (const UniqueFd held = lock(key, LOCK_EX)) fs::remove_all(entry.path(), ignored);
+      if (const UniqueFd held = try_lock_checkpoint(key, LOCK_EX)) fs::remove_all(entry.path(), ignored);
       continue;
     }
-    all.push_back({fs::last_write_time(entry.path() / kInfo, ignored), key, bytes_on_disk(entry.path())});
+    all.push_back(
+        {fs::last_write_time(entry.path() / kCheckpointInfoFile, ignored), key, bytes_on_disk(entry.path())});
   }
   std::sort(all.begin(), all.end(), [](const CacheEntry& a, const CacheEntry& b) { return a.used > b.used; });
   uint64_t sum = 0;

@@ -48,12 +48,12 @@ class CheckpointStore {
 
   /// A checkpoint that is being written, with an exclusive lock on its key. The destructor releases the lock
   /// and removes the files unless complete() was called.
-  class Making {
+  class Writer {
    public:
-    Making(UniqueFd lock, fs::path partial, fs::path target);
-    Making(Making&&) noexcept = default;
-    Making& operator=(Making&&) = delete;
-    ~Making();
+    Writer(UniqueFd lock, fs::path partial, fs::path target);
+    Writer(Writer&&) noexcept = default;
+    Writer& operator=(Writer&&) = delete;
+    ~Writer();
     /// Returns the directory for the checkpoint's files. The directory starts empty, and only this user can
     /// access it.
     const fs::path& dir() const { return partial_; }
@@ -64,10 +64,10 @@ class CheckpointStore {
     UniqueFd lock_;
     fs::path partial_, target_;
   };
-  //ALIAS using Making = Writer;  ///< name in earlier releases
+  using Making = Writer;  ///< name in earlier releases
   /// Starts to write the checkpoint `key`. Returns nothing while another process writes or uses that
   /// checkpoint.
-  std::optional<Making> begin(const std::string& key);
+  std::optional<Writer> begin(const std::string& key);
 
   /// Removes a damaged checkpoint, so that the next user rebuilds it. Does nothing while the checkpoint is in
   /// use.
@@ -84,7 +84,7 @@ class CheckpointStore {
   fs::path lock_file(const std::string& key) const { return dir_ / (key + ".lock"); }
   /// Locks the checkpoint `key` with flock(2); `kind` is LOCK_SH or LOCK_EX. Returns a closed descriptor if
   /// another process holds a conflicting lock.
-  UniqueFd lock(const std::string& key, int kind) const;
+  UniqueFd try_lock_checkpoint(const std::string& key, int kind) const;
 
   fs::path dir_;
 };
@@ -92,10 +92,10 @@ class CheckpointStore {
 /// Returns whether the file `mark` records a recent failure to create a checkpoint. The marker expires after
 /// half an hour, because the host may only have been busy. It also expires when one of `builds` is newer,
 /// because a rebuild may have fixed the problem.
-bool failed_lately(const fs::path& mark, const std::vector<fs::path>& builds);
-//ALIAS /// The name of has_recent_failure_marker() in earlier releases.
-//ALIAS inline bool failed_lately(const fs::path& mark, const std::vector<fs::path>& builds) {
-//ALIAS   return has_recent_failure_marker(mark, builds);
-//ALIAS }
+bool has_recent_failure_marker(const fs::path& mark, const std::vector<fs::path>& builds);
+/// The name of has_recent_failure_marker() in earlier releases.
+inline bool failed_lately(const fs::path& mark, const std::vector<fs::path>& builds) {
+  return has_recent_failure_marker(mark, builds);
+}
 
 }  // namespace o2lab

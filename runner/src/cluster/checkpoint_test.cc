@@ -65,22 +65,22 @@ TEST_F(CheckpointStoreTest, FailureMarkerExpiresAfterHalfAnHourOrARebuild) {
   const fs::path mark = dir_.path() / "one.failed";
   const fs::path image = dir_.path() / "root.erofs";
   write_file(image, "bad");
-  EXPECT_FALSE(failed_lately(mark, {image}));
+  EXPECT_FALSE(has_recent_failure_marker(mark, {image}));
   WaitHub().wait(
       "a mark that is younger than the image", Deadline::in(10s),
       [&] {
         write_file(mark, "node1 did not boot\n");
-        return Seen{failed_lately(mark, {image}), "as old"};
+        return PredicateResult{has_recent_failure_marker(mark, {image}), "as old"};
       },
       1ms);
   fs::last_write_time(mark, fs::file_time_type::clock::now() - 31min);
-  EXPECT_FALSE(failed_lately(mark, {}));
+  EXPECT_FALSE(has_recent_failure_marker(mark, {}));
   fs::last_write_time(mark, fs::file_time_type::clock::now() - 1min);
-  EXPECT_TRUE(failed_lately(mark, {}));
+  EXPECT_TRUE(has_recent_failure_marker(mark, {}));
   // Simulate a rebuilt image that has an old mtime.
   write_file(image, "good");
   fs::last_write_time(image, fs::file_time_type::clock::now() - 1h);
-  EXPECT_FALSE(failed_lately(mark, {image}));
+  EXPECT_FALSE(has_recent_failure_marker(mark, {image}));
 }
 
 TEST_F(CheckpointStoreTest, CheckpointInUseIsNotRemoved) {

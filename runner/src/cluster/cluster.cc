@@ -39,8 +39,8 @@ NodePlan node_plan(const ClusterPlan& plan, int number) {
 Cluster::Cluster(const NodeServices& services, ClusterPlan plan, LeftoverRecord* record)
     : services_(services),
       plan_(std::move(plan)),
-      paths_per_node_(plan_.naive_disk ? 0 : plan_.volumes),
-      record_(record),
+      disk_paths_per_node_(plan_.naive_disk ? 0 : plan_.volumes),
+      leftover_record_(record),
       network_(services.events, plan_.runtime_dir) {
   if (plan_.nodes > plan_.topology.nodes)
     fail(ErrorKind::input, "topology {} has {} nodes, but {} are needed", plan_.topology.name,
@@ -48,14 +48,15 @@ Cluster::Cluster(const NodeServices& services, ClusterPlan plan, LeftoverRecord*
   for (int volume = 0; volume < plan_.volumes; ++volume)
     disks_.push_back(std::make_unique<SharedDisk>(plan_.disk_dir / Checkpoint::disk_name(volume),
                                                   plan_.topology.disk_size));
-  make_paths();
+  make_disk_paths();
   if (!plan_.record && plan_.nodes == 2)
     direct_link_ = std::make_unique<DirectLink>(plan_.runtime_dir / "wire");
   for (int number = 1; number <= plan_.nodes; ++number) network_.add_port(number);
   for (int number = 1; number <= plan_.nodes; ++number) {
     std::vector<Disk> disks;
     disks.reserve(static_cast<size_t>(plan_.volumes));
-    for (int volume = 0; volume < plan_.volumes; ++volume) disks.push_back(disk_of(number, volume));
+    for (int volume = 0; volume < plan_.volumes; ++volume)
+      disks.push_back(disk_spec_for_node(number, volume));
     if (const std::optional<Disk> suite = suite_disk(plan_.topology)) disks.push_back(*suite);
     NodePlan node = node_plan(plan_, number);
     node.disks = std::move(disks);
@@ -87,30 +88,30 @@ Cluster::~Cluster() {
   nodes_.clear();
 }
 
-void Cluster::make_paths() {
-  const auto volumes = static_cast<size_t>(paths_per_node_);
-  paths_.resize(static_cast<size_t>(plan_.nodes));
-  for (auto& of_node : paths_) of_node.resize(volumes);
-  side_by_side(paths_.size() * volumes, [&](size_t index) {
+void Cluster::make_disk_paths() {
+  const auto volumes = static_cast<size_t>(disk_paths_per_node_);
+  disk_paths_.resize(static_cast<size_t>(plan_.nodes));
+  for (auto& of_node : disk_paths_) of_node.resize(volumes);
+  run_in_parallel(disk_paths_.size() * volumes, [&](size_t index) {
     const size_t node = index / volumes;
     const size_t volume = index % volumes;
-    paths_[node][volume] = make_path(static_cast<int>(node) + 1, static_cast<int>(volume));
+    disk_paths_[node][volume] = make_disk_path(static_cast<int>(node) + 1, static_cast<int>(volume));
   });
 }
 
-Disk Cluster::disk_of(int node, int volume) {
+Disk Cluster::disk_spec_for_node(int node, int volume) {
   Disk disk;
   disk.serial = fmt::format("shared{}", volume);
-  if (volume >= paths_per_node_) {
+  if (volume >= disk_paths_per_node_) {
     disk.kind = Disk::Kind::raw_file;
     disk.path = disks_[static_cast<size_t>(volume)]->path();
     return disk;
   }
-  disk.path = paths_.at(static_cast<size_t>(node - 1)).at(static_cast<size_t>(volume))->socket();
+  disk.path = disk_paths_.at(static_cast<size_t>(node - 1)).at(static_cast<size_t>(volume))->socket();
   return disk;
 }
 
-std::unique_ptr<DiskPath> Cluster::make_path(int node, int volume) {
+std::unique_ptr<DiskPath> Cluster::make_disk_path(int node, int volume) {
   NbdkitDiskPath::Options options;
   options.node = node;
   options.disk = volume;
@@ -121,8 +122,8 @@ std::unique_ptr<DiskPath> Cluster::make_path(int node, int volume) {
   options.messages = plan_.runtime_dir / fmt::format("nbdkit-node{}-{}.err", node, volume);
   auto path = std::make_unique<NbdkitDiskPath>(options, services_.events);
   const std::lock_guard lock(pids_mutex_);  // nodes are powered on in parallel
-  if (record_ != nullptr) record_->add(path->pid());
-  path_pids_.push_back(path->pid());
+  if (leftover_record_ != nullptr) leftover_record_->add(path->pid());
+  disk_path_pids_.push_back(path->pid());
   return path;
 }
 
@@ -150,9 +151,9 @@ SharedDisk& Cluster::disk(int volume) {
 }
 
 DiskPath& Cluster::path(int number, int volume) {
-  if (paths_per_node_ < plan_.volumes)
+  if (disk_paths_per_node_ < plan_.volumes)
     fail(ErrorKind::input, "node {}: disk faults need a disk path, and --naive-disk creates none", number);
-  return *paths_.at(static_cast<size_t>(node(number).number() - 1)).at(static_cast<size_t>(volume));
+  return *disk_paths_.at(static_cast<size_t>(node(number).number() - 1)).at(static_cast<size_t>(volume));
 }
 
 Duration Cluster::boot_limit() const {
@@ -172,26 +173,26 @@ HostPower& Cluster::host_power() {
 }
 
 void Cluster::power_on(Node& node, const SavedNode& saved) {
-  for (int volume = 0; volume < paths_per_node_; ++volume) {
+  for (int volume = 0; volume < disk_paths_per_node_; ++volume) {
     std::unique_ptr<DiskPath>& disk_path =
-        paths_.at(static_cast<size_t>(node.number() - 1)).at(static_cast<size_t>(volume));
+        disk_paths_.at(static_cast<size_t>(node.number() - 1)).at(static_cast<size_t>(volume));
     // nbdkit 1.32 may abort when it replies to a QEMU that has exited (raw_send_socket() in
     // server/connections.c).
     if (!disk_path->alive()) {
       disk_path.reset();  // the replacement needs the same sockets
-      disk_path = make_path(node.number(), volume);
+      disk_path = make_disk_path(node.number(), volume);
     }
-    if (disk_path->faulty()) disk_path->drop();  // requests from before the reboot
+    if (disk_path->faulty()) disk_path->discard_all_writes();  // requests from before the reboot
     disk_path->heal();
   }
   if (direct_link_)
-    direct_link_->wait_until_connectable(*services_.hub, node.number(), Deadline::of_host(boot_limit()));
+    direct_link_->wait_until_connectable(*services_.hub, node.number(), Deadline::in_host_time(boot_limit()));
   node.power_on(saved);
-  if (record_ != nullptr && node.domain().pid() > 0) record_->add(node.domain().pid());
+  if (leftover_record_ != nullptr && node.domain().pid() > 0) leftover_record_->add(node.domain().pid());
 }
 
 void Cluster::boot(const std::vector<Node*>& nodes) {
-  const Deadline deadline = Deadline::of_host(boot_limit());
+  const Deadline deadline = Deadline::in_host_time(boot_limit());
   on_each(nodes, [&](Node& node) {
     SavedNode files;
     if (plan_.savable) files.memory = Checkpoint{plan_.disk_dir, {}}.node(node.number()).memory;
@@ -201,7 +202,7 @@ void Cluster::boot(const std::vector<Node*>& nodes) {
 }
 
 void Cluster::wait_booted(const std::vector<Node*>& nodes) {
-  const Deadline deadline = Deadline::of_host(boot_limit());
+  const Deadline deadline = Deadline::in_host_time(boot_limit());
   on_each(nodes, [&](Node& node) { wait_ready(node, deadline); });
 }
 
@@ -222,7 +223,7 @@ void Cluster::save() {
 }
 
 void Cluster::restore(const Checkpoint& from, const std::map<int, Duration>& delays) {
-  const Deadline deadline = Deadline::of_host(boot_limit());
+  const Deadline deadline = Deadline::in_host_time(boot_limit());
   for (size_t volume = 0; volume < disks_.size(); ++volume)
     disks_[volume]->fill_from(from.disk(static_cast<int>(volume)));
   const std::vector<Node*> all = nodes();
@@ -233,7 +234,8 @@ void Cluster::restore(const Checkpoint& from, const std::map<int, Duration>& del
   const TimePoint first = Clock::now();
   on_each(all, [&](Node& node) {
     const auto delay = delays.find(node.number());
-    if (delay != delays.end()) pass_time(*services_.hub, node.name() + " to wake", first + delay->second);
+    if (delay != delays.end())
+      sleep_interruptibly_until(*services_.hub, node.name() + " to wake", first + delay->second);
     node.wake();
     wait_ready(node, deadline);
   });
@@ -242,9 +244,9 @@ void Cluster::restore(const Checkpoint& from, const std::map<int, Duration>& del
 void Cluster::heal() {
   network_.clear_policies();
   for (Node* node : running_nodes())
-    if (node->let_run()) services_.events->add(node->number(), event_type::kNodeResumed);
+    if (node->resume_if_paused()) services_.events->add(node->number(), event_type::kNodeResumed);
   for (int number = 1; number <= plan_.nodes; ++number)
-    for (int volume = 0; volume < paths_per_node_; ++volume) release_disk(number, volume);
+    for (int volume = 0; volume < disk_paths_per_node_; ++volume) release_disk(number, volume);
 }
 
 // The in-flight requests of a dead node are dropped, as if its cable had been cut. If they completed now,
@@ -254,7 +256,7 @@ void Cluster::release_disk(int number, int volume) {
   DiskPath& disk_path = path(number, volume);
   if (!disk_path.alive()) return;
   if (!node(number).running() && disk_path.faulty())
-    disk_path.drop();
+    disk_path.discard_all_writes();
   else
     disk_path.heal();
 }
@@ -270,18 +272,18 @@ std::vector<WriteCache::Loss> Cluster::cut_disk_power(double probability, uint64
   if (!running_nodes().empty())
     fail(ErrorKind::infra, "cannot cut the power of the disks while nodes are running");
   // Restart the disk paths (nbdkit processes), because their sockets may still hold requests of dead nodes.
-  paths_.clear();
-  make_paths();
+  disk_paths_.clear();
+  make_disk_paths();
   std::vector<WriteCache::Loss> out;
   for (const auto& disk : disks_)
-    out.push_back(WriteCache(disk->path()).lose(probability, seed + out.size()));
+    out.push_back(WriteCache(disk->path()).simulate_power_loss(probability, seed + out.size()));
   return out;
 }
 
-void Cluster::lift_disks(bool on) {
+void Cluster::bypass_disk_holds(bool on) {
   for (const Node* node : running_nodes())
-    for (int volume = 0; volume < paths_per_node_; ++volume)
-      if (DiskPath& one = path(node->number(), volume); one.alive() && one.faulty()) one.lift(on);
+    for (int volume = 0; volume < disk_paths_per_node_; ++volume)
+      if (DiskPath& one = path(node->number(), volume); one.alive() && one.faulty()) one.bypass_holds(on);
 }
 
 Duration Cluster::cpu_time() const {
@@ -290,9 +292,9 @@ Duration Cluster::cpu_time() const {
   return sum;
 }
 
-Duration Cluster::paths_cpu_time() const {
+Duration Cluster::disk_paths_cpu_time() const {
   Duration sum = Duration::zero();
-  for (const pid_t pid : path_pids_) sum += cpu_time_of(pid).value_or(Duration::zero());
+  for (const pid_t pid : disk_path_pids_) sum += cpu_time_of(pid).value_or(Duration::zero());
   return sum;
 }
 
@@ -301,7 +303,7 @@ void wait_ended(WaitHub& hub, Node& node, const std::string& program, Duration l
       fmt::format("{} on {} to end", program, node.name()), Deadline::in(limit),
       [&] {
         const std::string left = node.run("pidof " + program).out;
-        return Seen{left.empty(), "it runs: " + left};
+        return PredicateResult{left.empty(), "it runs: " + left};
       },
       200ms, WaitHub::Ask::polled);
 }

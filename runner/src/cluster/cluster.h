@@ -100,8 +100,8 @@ class Cluster {
   void end_disk_fault(int node, int volume, int rule);
   /// With `on`, temporarily lets the disk requests of running nodes pass the injected faults that block them.
   /// Without `on`, the faults apply again. See DiskPath::lift().
-  void lift_disks(bool on);
-  //ALIAS void lift_disks(bool on) { bypass_disk_holds(on); }  ///< name in earlier releases
+  void bypass_disk_holds(bool on);
+  void lift_disks(bool on) { bypass_disk_holds(on); }  ///< name in earlier releases
   /// Simulates a power loss of the shared disks (see WriteCache::lose()), which also drops all in-flight
   /// requests. All nodes must be off. Returns the lost writes of each disk.
   std::vector<WriteCache::Loss> cut_disk_power(double probability, uint64_t seed);
@@ -113,14 +113,14 @@ class Cluster {
   /// Returns the CPU time that all QEMU processes have used so far.
   Duration cpu_time() const;
   /// Returns the CPU time that the nbdkit processes of the disk paths have used so far.
-  Duration paths_cpu_time() const;
-  //ALIAS Duration paths_cpu_time() const { return disk_paths_cpu_time(); }  ///< name in earlier releases
+  Duration disk_paths_cpu_time() const;
+  Duration paths_cpu_time() const { return disk_paths_cpu_time(); }  ///< name in earlier releases
 
  private:
   /// Creates the disk path, an nbdkit process that can inject faults, from each node to each volume.
-  void make_paths();
-  Disk disk_of(int node, int volume);
-  std::unique_ptr<DiskPath> make_path(int node, int volume);
+  void make_disk_paths();
+  Disk disk_spec_for_node(int node, int volume);
+  std::unique_ptr<DiskPath> make_disk_path(int node, int volume);
   /// Removes the faults from the node's disk paths and starts its QEMU.
   void power_on(Node& node, const SavedNode& saved = {});
   /// Waits until the node answers SSH, then calls the after_boot() function.
@@ -130,14 +130,14 @@ class Cluster {
   ClusterPlan plan_;
   /// The number of disk paths (nbdkit processes) of each node: one per volume, or 0 if QEMU opens the disk
   /// images itself (ClusterPlan::naive_disk).
-  const int paths_per_node_;
-  LeftoverRecord* record_;
+  const int disk_paths_per_node_;
+  LeftoverRecord* leftover_record_;
   Switch network_;
   std::unique_ptr<DirectLink> direct_link_;  ///< null if the nodes use the switch
   std::vector<std::unique_ptr<SharedDisk>> disks_;
-  std::vector<std::vector<std::unique_ptr<DiskPath>>> paths_;  ///< indexed by node, then by volume
+  std::vector<std::vector<std::unique_ptr<DiskPath>>> disk_paths_;  ///< indexed by node, then by volume
   std::mutex pids_mutex_;
-  std::vector<pid_t> path_pids_;
+  std::vector<pid_t> disk_path_pids_;
   std::vector<std::unique_ptr<Node>> nodes_;
   std::function<void(Node&)> after_boot_;
   std::unique_ptr<HostPower> host_power_;  ///< declared last, so that it is destroyed before nodes_

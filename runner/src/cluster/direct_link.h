@@ -24,23 +24,23 @@ class DirectLink {
   /// Connects the cluster interface of `node` to this link instead of the switch.
   void attach(NodePlan& node) const {
     node.cluster_socket = socket_;
-    node.cluster_listens = node.number == kListener;
+    node.cluster_listens = node.number == kListeningNode;
   }
 
   /// Waits until the QEMU of `node` may start. The listener must be first, because QEMU tries to connect only
   /// once.
   void wait_until_connectable(WaitHub& hub, int node, Deadline deadline) const {
-    if (node == kListener) return;
+    if (node == kListeningNode) return;
     hub.wait(
         "node1 to listen", deadline,
         [&] {
-          return Seen{fs::exists(socket_), "no socket"};
+          return PredicateResult{fs::exists(socket_), "no socket"};
         },
         5ms);
   }
 
  private:
-  static constexpr int kListener = 1;
+  static constexpr int kListeningNode = 1;
   const fs::path socket_;
 };
 

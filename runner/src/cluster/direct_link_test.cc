@@ -27,10 +27,10 @@ TEST(DirectLinkTest, NodeTwoWaitsForTheSocketAndTheDestructorRemovesIt) {
   WaitHub hub;
   {
     const DirectLink link(dir / "wire");
-    EXPECT_NO_THROW(link.wait_until_connectable(hub, 1, Deadline::of_host(20ms)));
-    EXPECT_THROW(link.wait_until_connectable(hub, 2, Deadline::of_host(20ms)), Error);
+    EXPECT_NO_THROW(link.wait_until_connectable(hub, 1, Deadline::in_host_time(20ms)));
+    EXPECT_THROW(link.wait_until_connectable(hub, 2, Deadline::in_host_time(20ms)), Error);
     std::ofstream(dir / "wire").flush();
-    EXPECT_NO_THROW(link.wait_until_connectable(hub, 2, Deadline::of_host(5s)));
+    EXPECT_NO_THROW(link.wait_until_connectable(hub, 2, Deadline::in_host_time(5s)));
   }
   EXPECT_FALSE(fs::exists(dir / "wire"));
   fs::remove_all(dir);

@@ -38,28 +38,28 @@ HostPower::HostPower(ReaderLoop& loop, EventLog& events, const fs::path& dir, in
     port.on_line = [this, node](const StampedLine& line) {
       if (!line.partial) handle_line(node, line.text);
     };
-    ports_.push_back(std::make_unique<LineSource>(loop, std::move(port)));
+    node_ports_.push_back(std::make_unique<LineSource>(loop, std::move(port)));
   }
-  worker_ = std::thread([this] { serve(); });
+  request_thread_ = std::thread([this] { process_request_queue(); });
 }
 
 HostPower::~HostPower() {
   {
     const std::lock_guard lock(mutex_);
-    stop_ = true;
+    stop_requested_ = true;
   }
-  changed_.notify_all();
-  worker_.join();
-  ports_.clear();
+  queue_or_supply_changed_.notify_all();
+  request_thread_.join();
+  node_ports_.clear();
 }
 
 void HostPower::set(Supply supply) {
-  events_.add(0, event_type::kPowerSupply, {{"supply", name_of(supply)}});
+  events_.add(0, event_type::kPowerSwitchAvailability, {{"supply", name_of(supply)}});
   {
     const std::lock_guard lock(mutex_);
     supply_ = supply;
   }
-  changed_.notify_all();
+  queue_or_supply_changed_.notify_all();
 }
 
 void HostPower::handle_line(int sender, const std::string& line) {
@@ -71,11 +71,11 @@ void HostPower::handle_line(int sender, const std::string& line) {
   request.target = node_number(target);
   if (request.action == "list") {
     std::string names;
-    for (size_t node = 1; node <= ports_.size(); ++node)
+    for (size_t node = 1; node <= node_ports_.size(); ++node)
       names += fmt::format("{}node{}", node > 1 ? " " : "", node);
     return reply(request, names);
   }
-  if (request.target < 1 || request.target > static_cast<int>(ports_.size()))
+  if (request.target < 1 || request.target > static_cast<int>(node_ports_.size()))
     return reply(request, "failed: no such node: " + target);
   if (request.action == "status") return reply(request, actions_.is_on(request.target) ? "on" : "off");
   if (request.action != "off" && request.action != "on" && request.action != "reboot")
@@ -86,24 +86,25 @@ void HostPower::handle_line(int sender, const std::string& line) {
     const std::lock_guard lock(mutex_);
     queue_.push_back(std::move(request));
   }
-  changed_.notify_all();
+  queue_or_supply_changed_.notify_all();
 }
 
-void HostPower::serve() {
+void HostPower::process_request_queue() {
   for (;;) {
     Request request;
     Supply supply;
     {
       std::unique_lock lock(mutex_);
-      changed_.wait(lock, [this] { return stop_ || (!queue_.empty() && supply_ != Supply::holds); });
-      if (stop_) return;
+      queue_or_supply_changed_.wait(
+          lock, [this] { return stop_requested_ || (!queue_.empty() && supply_ != Supply::holds); });
+      if (stop_requested_) return;
       request = std::move(queue_.front());
       queue_.pop_front();
       supply = supply_;
     }
     const std::string text = execute(request, supply);
     // Record the event before replying, so that it precedes the sender's next action in the timeline.
-    events_.add(request.target, event_type::kPowerDone,
+    events_.add(request.target, event_type::kPowerRequestCompleted,
                 {{"by", request.sender}, {"action", request.action}, {"id", request.id}, {"answer", text}});
     reply(request, text);
   }
@@ -121,13 +122,13 @@ std::string HostPower::execute(const Request& request, Supply supply) {
     return "ok";
   } catch (const Error& error) {
     // A reboot that failed only to power on has still fenced the node.
-    return (off_for_reboot ? "off: " : "failed: ") + one_line(error.what());
+    return (off_for_reboot ? "off: " : "failed: ") + to_truncated_line(error.what());
   }
 }
 
 void HostPower::reply(const Request& request, const std::string& text) {
   // Ignore a failure to send the reply, because the node that made the request may have died.
-  ports_[static_cast<size_t>(request.sender - 1)]->send(fmt::format("{} {}\n", request.id, text));
+  node_ports_[static_cast<size_t>(request.sender - 1)]->send(fmt::format("{} {}\n", request.id, text));
 }
 
 }  // namespace o2lab

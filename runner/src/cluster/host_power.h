@@ -71,19 +71,19 @@ class HostPower {
     int target = 0;
   };
   void handle_line(int sender, const std::string& line);
-  void serve();
+  void process_request_queue();
   void reply(const Request& request, const std::string& text);
   std::string execute(const Request& request, Supply supply);
 
   EventLog& events_;
   const PowerActions actions_;
   std::mutex mutex_;
-  std::condition_variable changed_;
+  std::condition_variable queue_or_supply_changed_;
   std::deque<Request> queue_;
   Supply supply_ = Supply::works;
-  bool stop_ = false;
-  std::vector<std::unique_ptr<LineSource>> ports_;  // indexed by node number - 1
-  std::thread worker_;
+  bool stop_requested_ = false;
+  std::vector<std::unique_ptr<LineSource>> node_ports_;  // indexed by node number - 1
+  std::thread request_thread_;
 };
 
 /// Returns the name of a power switch mode, as written to events.jsonl.

@@ -9,6 +9,6 @@ namespace o2lab {
 inline constexpr const char* kLineProbeScript = "line-probes.sh";
 /// The extension of the log next to a node's console log. The log receives the script's output, and a line
 /// "hit N" for each trace event o2line_N.
-inline constexpr const char* kLineProbeLog = ".lines";
+inline constexpr const char* kLineProbeLogExtension = ".lines";
 
 }  // namespace o2lab

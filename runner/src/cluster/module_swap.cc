@@ -15,8 +15,8 @@ namespace o2lab {
 namespace {
 
 /// The modules that a cluster needs, in the order in which modprobe unloads them.
-constexpr std::array kNeeded{"ocfs2_stack_o2cb", "ocfs2", "ocfs2_dlm", "ocfs2_nodemanager",
-                             "ocfs2_stackglue"};
+constexpr std::array kRequiredModules{"ocfs2_stack_o2cb", "ocfs2", "ocfs2_dlm", "ocfs2_nodemanager",
+                                      "ocfs2_stackglue"};
 
 /// Converts a path such as fs/ocfs2/cluster/ocfs2_nodemanager.ko to the module name ocfs2_nodemanager.
 std::string module_name(const std::string& path) {
@@ -25,7 +25,7 @@ std::string module_name(const std::string& path) {
   return name;
 }
 
-ModulePrefix prefix_of(const nlohmann::json& in) {
+ModulePrefix module_prefix_from_json(const nlohmann::json& in) {
   ModulePrefix out;
   in.at("number").get_to(out.number);
   in.at("part").get_to(out.part);
@@ -44,20 +44,20 @@ ModulePrefix prefix_of(const nlohmann::json& in) {
 
 }  // namespace
 
-std::vector<ModulePrefix> load_prefixes(const fs::path& kernel_dir, const std::string& remedy) {
+std::vector<ModulePrefix> load_module_prefixes(const fs::path& kernel_dir, const std::string& remedy) {
   const fs::path file = kernel_dir / "prefixes.json";
   std::vector<ModulePrefix> out;
   try {
     const nlohmann::json json = nlohmann::json::parse(read_file(file));
     for (const nlohmann::json& prefix : json.at("prefixes")) {
-      out.push_back(prefix_of(prefix));
+      out.push_back(module_prefix_from_json(prefix));
       out.back().flavour = json.at("flavour").get<std::string>();
     }
   } catch (const std::exception& error) {
     fail(ErrorKind::environment, "{}: {}: {}", file.native(), error.what(), remedy);
   }
   for (const ModulePrefix& prefix : out)
-    for (const char* name : kNeeded)
+    for (const char* name : kRequiredModules)
       if (const auto id = prefix.build_ids.find(name); id == prefix.build_ids.end() || id->second.empty())
         fail(ErrorKind::environment, "{}: prefix {} has no build id of {}: {}", file.native(), prefix.number,
              name, remedy);
@@ -68,7 +68,7 @@ namespace module_swap_script {
 
 namespace {
 
-constexpr const char* kUnload =
+constexpr const char* kUnloadModulesScript =
     "set -e\n"
     "for m in ocfs2_dlmfs ocfs2_stack_user ocfs2_stack_o2cb ocfs2 ocfs2_dlm ocfs2_nodemanager ocfs2_stackglue; do\n"
     "  [ ! -d /sys/module/$m ] || modprobe -r $m\n"
@@ -79,12 +79,12 @@ constexpr const char* kUnload =
 
 }  // namespace
 
-std::string unload() {
-  return kUnload;
+std::string unload_modules() {
+  return kUnloadModulesScript;
 }
 
-std::string swap(const ModulePrefix& prefix) {
-  std::string script = kUnload;
+std::string swap_to_prefix(const ModulePrefix& prefix) {
+  std::string script = kUnloadModulesScript;
   // The node's read-only modules disk holds a module tree for every prefix of the patch series, so a swap
   // only mounts a tree and copies no data.
   script +=
@@ -96,7 +96,8 @@ std::string swap(const ModulePrefix& prefix) {
       "umount /lib/modules\n"
       "mount --bind $tree /lib/modules\n"
       "modprobe -a";
-  for (auto name = kNeeded.rbegin(); name != kNeeded.rend(); ++name) script += fmt::format(" {}", *name);
+  for (auto name = kRequiredModules.rbegin(); name != kRequiredModules.rend(); ++name)
+    script += fmt::format(" {}", *name);
   // Skip the first 16 bytes of the ELF note: three 32-bit words and "GNU\0" precede the build ID (elf(5)).
   script +=
       "\n"
@@ -114,7 +115,7 @@ std::string loaded_modules_error(const std::string& printed, const ModulePrefix&
   for (std::string line; std::getline(in, line);)
     if (const size_t blank = line.find(' '); blank != std::string::npos)
       running[line.substr(0, blank)] = line.substr(blank + 1);
-  for (const char* name : kNeeded)
+  for (const char* name : kRequiredModules)
     if (running.count(name) == 0) return fmt::format("{} is not loaded", name);
   for (const auto& [name, id] : running) {
     const auto built = prefix.build_ids.find(name);
@@ -129,7 +130,7 @@ std::string loaded_modules_error(const std::string& printed, const ModulePrefix&
 
 void swap_modules(Node& node, const ModulePrefix& prefix, EventLog& events) {
   const TimePoint started = Clock::now();
-  const CommandResult result = node.run(module_swap_script::swap(prefix), 60s);
+  const CommandResult result = node.run(module_swap_script::swap_to_prefix(prefix), 60s);
   const std::string error =
       result.ok() ? loaded_modules_error(result.out, prefix) : result.status_text() + ": " + result.err;
   if (!error.empty())

@@ -28,7 +28,7 @@ struct ModulePrefix {
 
 /// Reads prefixes.json and returns the prefixes in order, starting with 0. If the file is missing, incomplete
 /// or lacks build IDs, throws ErrorKind::environment with a message that ends with `remedy`.
-std::vector<ModulePrefix> load_prefixes(const fs::path& kernel_dir, const std::string& remedy);
+std::vector<ModulePrefix> load_module_prefixes(const fs::path& kernel_dir, const std::string& remedy);
 
 /// These functions return shell scripts as text, so that they can be tested without a node.
 namespace module_swap_script {
@@ -37,9 +37,9 @@ namespace module_swap_script {
 /// that tree, and prints "NAME BUILD-ID" for each loaded module. The script stops at the first failing
 /// command. The node must have booted with the build's modules.erofs as its second disk, and no cluster may
 /// be configured.
-std::string swap(const ModulePrefix& prefix);
+std::string swap_to_prefix(const ModulePrefix& prefix);
 /// Returns a script that unloads the OCFS2 and o2cb kernel modules.
-std::string unload();
+std::string unload_modules();
 
 }  // namespace module_swap_script
 

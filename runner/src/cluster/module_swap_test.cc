@@ -48,7 +48,7 @@ TEST(ModuleSwap, ReportsAMissingOrUnknownModule) {
 }
 
 TEST(ModuleSwap, UnloadsOldModulesBeforeLoadingNewOnes) {
-  const std::string script = module_swap_script::swap(example());
+  const std::string script = module_swap_script::swap_to_prefix(example());
   const size_t out = script.find("modprobe -r");
   const size_t checked = script.find("still loaded");
   const size_t tree = script.find("$image/prefix/2");
@@ -70,7 +70,7 @@ class LoadPrefixes : public testing::Test {
   std::string message_of(const std::string& json) {
     write_file(dir_ / "prefixes.json", json);
     try {
-      load_prefixes(dir_, "build it");
+      load_module_prefixes(dir_, "build it");
     } catch (const Error& error) {
       EXPECT_EQ(error.kind(), ErrorKind::environment);
       return error.what();
@@ -94,7 +94,7 @@ class LoadPrefixes : public testing::Test {
 
 TEST_F(LoadPrefixes, ReadsTheClustersModulesOnly) {
   write_file(dir_ / "prefixes.json", json_of("3"));
-  const std::vector<ModulePrefix> prefixes = load_prefixes(dir_, "");
+  const std::vector<ModulePrefix> prefixes = load_module_prefixes(dir_, "");
   ASSERT_EQ(prefixes.size(), 1u);
   EXPECT_EQ(prefixes[0].part, "none");
   EXPECT_EQ(prefixes[0].tree, "prefix/0");

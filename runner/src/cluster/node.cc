@@ -19,35 +19,36 @@ namespace o2lab {
 
 namespace {
 
-void log_line_probes(const NodePlan& plan, const std::string& text) {
-  std::ofstream(fs::path(plan.console_log).replace_extension(kLineProbeLog), std::ios::app) << text;
+void append_to_line_probe_log(const NodePlan& plan, const std::string& text) {
+  std::ofstream(fs::path(plan.console_log).replace_extension(kLineProbeLogExtension), std::ios::app) << text;
 }
 
 /// Kernel options that speed up the boot without changing what is tested. They skip the scan of 255 empty
 /// SCSI targets (init scans the one in use), the patching of SMP locks, and the timer check, which QEMU does
 /// not need.
-constexpr const char* kQuickBoot = "scsi_mod.scan=manual noreplace-smp no_timer_check trace_clock=mono";
+constexpr const char* kFastBootKernelOptions =
+    "scsi_mod.scan=manual noreplace-smp no_timer_check trace_clock=mono";
 /// Kernel options for TCG. QEMU translates a program again for each load address, so executing `true` takes
 /// 24 ms with address randomization and 4 ms without. Calibrating the local APIC timer takes 130 ms, and with
 /// one vCPU the PIT can replace that timer.
-constexpr const char* kQuickTcg = " norandmaps nolapic_timer";
+constexpr const char* kFastTcgKernelOptions = " norandmaps nolapic_timer";
 
 /// Returns kernel options that give the guest its TSC frequency. Otherwise the guest calibrates the TSC
 /// against the PIT, which is unreliable on a loaded host. A 2.3 GHz TSC measured as 158 MHz makes the guest's
 /// time run fourteen times too fast and causes stall reports.
 std::string tsc_rate_options(int rate) {
-  const unsigned khz = told_tsc_khz() / static_cast<unsigned>(rate);
+  const unsigned khz = guest_tsc_khz() / static_cast<unsigned>(rate);
   return khz == 0 ? "" : fmt::format(" tsc=reliable tsc_early_khz={}", khz);
 }
 
 }  // namespace
 
 Node::Node(const NodeServices& services, NodePlan plan) : services_(services), plan_(std::move(plan)) {
-  gone_.push_back(std::make_unique<StopFd>());
+  incarnation_end_fds_.push_back(std::make_unique<StopFd>());
 }
 
 Node::~Node() {
-  services_.readers->untick(this);
+  services_.readers->remove_periodic_job(this);
   // Destroy the console and trace readers first, because they call back into this Node.
   console_.reset();
   trace_.reset();
@@ -79,9 +80,10 @@ NodeSpec spec_of(const NodePlan& plan) {
   // reset. panic=3 leaves three seconds to stop QEMU while the guest's memory is intact.
   spec.cmdline = fmt::format(
       "console=ttyS0 loglevel=5 o2lab.loglevel=7 panic=3 unknown_nmi_panic random.trust_cpu=on root=/dev/vda rootfstype=erofs ro init=/sbin/o2lab-init o2lab.node={} o2lab.name={} o2lab.ip={}/24 {}",
-      plan.number, name, node_address(plan.number), kQuickBoot);
+      plan.number, name, node_address(plan.number), kFastBootKernelOptions);
   if (plan.accel == Accel::tcg)
-    spec.cmdline += fmt::format("{} possible_cpus={}{}", kQuickTcg, plan.vcpus, tsc_rate_options(1));
+    spec.cmdline +=
+        fmt::format("{} possible_cpus={}{}", kFastTcgKernelOptions, plan.vcpus, tsc_rate_options(1));
   // The guest derives all time from the TSC. Understating the frequency makes its clocks run faster by that
   // factor.
   if (plan.clock.rate != 1) spec.cmdline += tsc_rate_options(plan.clock.rate);
@@ -117,21 +119,21 @@ void Node::power_on(const SavedNode& saved) {
   if (running()) fail(ErrorKind::infra, "{}: the node is already powered on", name());
   // Clean up the node's previous boot first, so that the end of the old console stream is not mistaken for a
   // death of the new guest.
-  services_.readers->untick(this);
+  services_.readers->remove_periodic_job(this);
   ssh_.reset();
   console_.reset();
   trace_.reset();
-  if (domain_) past_cpu_ += domain_->cpu_time();
+  if (domain_) earlier_incarnations_cpu_time_ += domain_->cpu_time();
   domain_.reset();
   suspended_ = memory_kept_ = false;
   {
     const std::lock_guard lock(mutex_);
-    gone_.push_back(std::make_unique<StopFd>());
-    parser_.emplace([this](const KernelReport& report) { handle(report); });
-    reports_.clear();
-    last_line_.clear();
-    ready_line_ = false;
-    by_host_ = by_watchdog_ = false;
+    incarnation_end_fds_.push_back(std::make_unique<StopFd>());
+    kernel_report_parser_.emplace([this](const KernelReport& report) { handle_kernel_report(report); });
+    reports_since_boot_.clear();
+    last_console_line_.clear();
+    saw_ready_line_ = false;
+    stopped_by_host_ = stopped_by_watchdog_ = false;
     running_ = true;
     ++incarnation_;
     power_on_time_ = Clock::now();
@@ -142,16 +144,17 @@ void Node::power_on(const SavedNode& saved) {
   LineSource::Options console;
   console.socket = domain_spec.console_socket;
   console.raw_file = plan_.console_log;
-  console.on_line = [this](const StampedLine& line) { console_line(line); };
-  console.on_end = [this] { console_closed(Clock::now()); };
+  console.on_line = [this](const StampedLine& line) { handle_console_line(line); };
+  console.on_end = [this] { handle_console_closed(Clock::now()); };
   console_ = std::make_unique<LineSource>(*services_.readers, std::move(console));
   LineSource::Options trace;
   trace.socket = domain_spec.trace_socket;
-  trace.on_line = [this](const StampedLine& line) { trace_line(line); };
+  trace.on_line = [this](const StampedLine& line) { handle_trace_line(line); };
   trace_ = std::make_unique<LineSource>(*services_.readers, std::move(trace));
   {
     const std::lock_guard lock(mutex_);
-    clock_ = std::make_shared<ClockPinger>([this](std::string_view text) { return trace_->send(text); });
+    clock_pinger_ =
+        std::make_shared<ClockPinger>([this](std::string_view text) { return trace_->send(text); });
   }
   services_.events->add(number(), event_type::kPowerOn,
                         {{"incarnation", incarnation_}, {"restored", !saved.devices.empty()}});
@@ -161,7 +164,7 @@ void Node::power_on(const SavedNode& saved) {
     // create() also fails if the guest dies before libvirt has finished. The console then has the real
     // reason.
     console_->drain();
-    services_.readers->exclusively([this] { parser_->finish(); });
+    services_.readers->run_between_callbacks([this] { kernel_report_parser_->finish(); });
     const std::lock_guard lock(mutex_);
     running_ = false;
     fail_if_kernel_failed();
@@ -170,7 +173,7 @@ void Node::power_on(const SavedNode& saved) {
 }
 
 void Node::fail_if_kernel_failed() const {
-  for (const KernelReport& report : reports_)
+  for (const KernelReport& report : reports_since_boot_)
     if (report.fatal)
       fail(ErrorKind::kernel, "{}: kernel failed at boot: {}\n{}", name(), report.title, report.text);
 }
@@ -183,8 +186,10 @@ void Node::wait_ready(Deadline deadline) {
         fail_if_kernel_failed();
         if (!running_)
           fail(ErrorKind::node_gone, "{}: QEMU ended before the node was up; last console line: {}", name(),
-               last_line_.empty() ? "none" : last_line_);
-        return Seen{ready_line_, last_line_.empty() ? "no console output" : "console line: " + last_line_};
+               last_console_line_.empty() ? "none" : last_console_line_);
+        return PredicateResult{saw_ready_line_, last_console_line_.empty()
+                                                    ? "no console output"
+                                                    : "console line: " + last_console_line_};
       },
       1s);
   SshTarget target;
@@ -194,15 +199,16 @@ void Node::wait_ready(Deadline deadline) {
   target.private_key = plan_.runtime_dir / "user_key";
   target.host_public_key = services_.keys->host_public;
   ssh_ = SshConnection::connect(target, deadline, gone(), services_.events);
-  if (plan_.record) services_.readers->tick(this, [clock = clock_] { clock->tick(Clock::now()); });
+  if (plan_.record)
+    services_.readers->add_periodic_job(this, [clock = clock_pinger_] { clock->tick(Clock::now()); });
   services_.events->add(number(), event_type::kSshReady,
                         {{"seconds", to_seconds(Clock::now() - power_on_time_)}});
   if (const std::string probes = read_file_or_empty(kernel().dir / kLineProbeScript); !probes.empty())
-    log_line_probes(plan_, sh(probes, 10min));
+    append_to_line_probe_log(plan_, sh(probes, 10min));
 }
 
 void Node::disconnect() {
-  services_.readers->untick(this);
+  services_.readers->remove_periodic_job(this);
   ssh_.reset();
 }
 
@@ -215,9 +221,10 @@ void Node::wake() {
   // The guest's init reads this line from the trace port, which is still open in the saved guest
   // (images/init/wake.c).
   const std::string time = fmt::format("wake={}\n", wall_offset_ns() + to_ns(Clock::now()));
-  WaitHub().wait(fmt::format("QEMU of {} to take its wake-up call", name()), Deadline::of_host(20s), [&] {
-    return Seen{trace_->send(time), "its trace port is closed"};
-  });
+  WaitHub().wait(fmt::format("QEMU of {} to take its wake-up call", name()), Deadline::in_host_time(20s),
+                 [&] {
+                   return PredicateResult{trace_->send(time), "its trace port is closed"};
+                 });
 }
 
 void Node::power_off() {
@@ -229,8 +236,8 @@ void Node::fence() {
   const std::lock_guard power(power_mutex_);
   cut_power();
   if (!domain_) return;
-  WaitHub().wait(fmt::format("the hypervisor to be rid of {}", name()), Deadline::of_host(20s), [this] {
-    return Seen{!domain_->active(), "its domain is active"};
+  WaitHub().wait(fmt::format("the hypervisor to be rid of {}", name()), Deadline::in_host_time(20s), [this] {
+    return PredicateResult{!domain_->active(), "its domain is active"};
   });
 }
 
@@ -239,20 +246,20 @@ void Node::cut_power() {
   {
     const std::lock_guard lock(mutex_);
     if (!running_) return;
-    by_host_ = true;
+    stopped_by_host_ = true;
   }
   services_.events->add(number(), event_type::kPowerOff);
   if (domain_) domain_->destroy();
   // Wait on a separate WaitHub. The lab's hub aborts every wait once the case has failed or is interrupted,
   // but the power-off must complete.
   WaitHub().wait(
-      fmt::format("QEMU of {} to end", name()), Deadline::of_host(20s),
+      fmt::format("QEMU of {} to end", name()), Deadline::in_host_time(20s),
       [this] {
         const std::lock_guard lock(mutex_);
-        return Seen{!running_, "its console is still open"};
+        return PredicateResult{!running_, "its console is still open"};
       },
       5ms);
-  rests_for_good(number());
+  mark_node_stopped(number());
 }
 
 bool Node::running() const {
@@ -300,7 +307,7 @@ void Node::resume() {
   suspended_ = false;
 }
 
-bool Node::let_run() {
+bool Node::resume_if_paused() {
   // A fault may have stopped QEMU with SIGSTOP. SIGCONT is harmless if QEMU is running.
   if (const pid_t pid = domain().pid(); pid > 0) ::kill(pid, SIGCONT);
   if (!suspended_) return false;
@@ -314,48 +321,49 @@ Domain& Node::domain() {
 }
 
 Duration Node::cpu_time() const {
-  return past_cpu_ + (domain_ ? domain_->cpu_time() : Duration::zero());
+  return earlier_incarnations_cpu_time_ + (domain_ ? domain_->cpu_time() : Duration::zero());
 }
 
-void Node::console_line(const StampedLine& line) {
+void Node::handle_console_line(const StampedLine& line) {
   services_.events->add(line.at, number(), event_type::kConsoleLine, {{"text", line.text}});
   {
     const std::lock_guard lock(mutex_);
-    if (!line.text.empty()) last_line_ = line.text;
-    if (contains(line.text, "o2lab: ready node=")) ready_line_ = true;
+    if (!line.text.empty()) last_console_line_ = line.text;
+    if (contains(line.text, "o2lab: ready node=")) saw_ready_line_ = true;
   }
-  parser_->feed(line.text, line.at);
-  if (halted()) end_halted(line.at);
+  kernel_report_parser_->feed(line.text, line.at);
+  if (guest_has_halted()) mark_halted_guest_dead(line.at);
   services_.hub->notify();
 }
 
-void Node::console_closed(TimePoint at) {
-  parser_->finish();
-  end(at);
+void Node::handle_console_closed(TimePoint at) {
+  kernel_report_parser_->finish();
+  mark_dead(at);
 }
 
 void Node::guest_ended(TimePoint at) {
   if (domain_) domain_->cpu_time();  // caches the value before QEMU exits
   console_->drain();
-  services_.readers->exclusively([this] { parser_->finish(); });
-  end(at);
+  services_.readers->run_between_callbacks([this] { kernel_report_parser_->finish(); });
+  mark_dead(at);
   if (const pid_t pid = domain_ ? domain_->pid() : 0; pid > 0) ::kill(pid, SIGKILL);
-  rests_for_good(number());
+  mark_node_stopped(number());
 }
 
 void Node::watchdog_fired(TimePoint at) {
   {
     const std::lock_guard lock(mutex_);
-    by_watchdog_ = true;
+    stopped_by_watchdog_ = true;
   }
   console_->drain();
-  services_.readers->exclusively([this] { parser_->finish(); });
-  end_halted(at);
+  services_.readers->run_between_callbacks([this] { kernel_report_parser_->finish(); });
+  mark_halted_guest_dead(at);
 }
 
-bool Node::halted() const {
+bool Node::guest_has_halted() const {
   const std::lock_guard lock(mutex_);
-  return running_ && std::any_of(reports_.begin(), reports_.end(), [](const KernelReport& report) {
+  return running_ &&
+         std::any_of(reports_since_boot_.begin(), reports_since_boot_.end(), [](const KernelReport& report) {
            // A complete report ends with the last line of panic(). A node that fences itself by restarting
            // prints only one line, and is still running at that point.
            return report.complete &&
@@ -364,19 +372,19 @@ bool Node::halted() const {
          });
 }
 
-void Node::end_halted(TimePoint at) {
+void Node::mark_halted_guest_dead(TimePoint at) {
   if (domain_) domain_->cpu_time();  // caches the value before QEMU exits
   // While the hypervisor is still creating the domain, domain_ is null and QEMU's PID is unknown. The
   // hypervisor's create() then terminates QEMU itself.
-  end(at, domain_ ? domain_->pid() : 0);
+  mark_dead(at, domain_ ? domain_->pid() : 0);
 }
 
-void Node::end(TimePoint at, pid_t qemu) {
+void Node::mark_dead(TimePoint at, pid_t qemu) {
   NodeGone gone;
   {
     const std::lock_guard lock(mutex_);
     if (!running_) return;
-    gone = {number(), at, by_host_, by_watchdog_, reports_, last_line_};
+    gone = {number(), at, stopped_by_host_, stopped_by_watchdog_, reports_since_boot_, last_console_line_};
     running_ = false;
   }
   stop_clock_sampling();
@@ -389,16 +397,17 @@ void Node::end(TimePoint at, pid_t qemu) {
     memory_kept_ = keep_memory;
     ::kill(qemu, keep_memory ? SIGSTOP : SIGKILL);
   }
-  rests_for_good(number());
-  gone_.back()->raise();
+  mark_node_stopped(number());
+  incarnation_end_fds_.back()->raise();
   services_.hub->notify();
 }
 
-void Node::trace_line(const StampedLine& line) {
+void Node::handle_trace_line(const StampedLine& line) {
   if (const auto parsed = parse_trace_line(line.text)) {
-    if ((clock_ && clock_->take(*parsed, line.at)) || take_init_reply(*parsed)) return;
+    if ((clock_pinger_ && clock_pinger_->consume_clock_reply(*parsed, line.at)) || take_init_reply(*parsed))
+      return;
     if (constexpr std::string_view probe = "o2line_"; parsed->event.starts_with(probe))
-      return log_line_probes(plan_, fmt::format("hit {}\n", parsed->event.substr(probe.size())));
+      return append_to_line_probe_log(plan_, fmt::format("hit {}\n", parsed->event.substr(probe.size())));
     nlohmann::json fields = parsed->fields;
     fields["guest_s"] = parsed->guest_seconds;
     services_.events->add(Event{line.at, number(), event_source::kTrace, parsed->event, std::move(fields)});
@@ -411,15 +420,15 @@ void Node::trace_line(const StampedLine& line) {
 bool Node::take_init_reply(const TraceLine& line) {
   if (line.event != event_type::kTraceMarker.kind || !line.fields.contains("order")) return false;
   const std::lock_guard lock(mutex_);
-  if (line.fields.at("order") == std::to_string(init_commands_)) init_reply_ = line.fields;
+  if (line.fields.at("order") == std::to_string(init_command_count_)) init_reply_ = line.fields;
   return true;
 }
 
-void Node::order(const std::string& what) {
+void Node::run_init_command(const std::string& what) {
   int number = 0;
   {
     const std::lock_guard lock(mutex_);
-    number = ++init_commands_;
+    number = ++init_command_count_;
     init_reply_.clear();
   }
   if (!trace_->send(fmt::format("order={} {}\n", number, what)) && running())
@@ -427,38 +436,38 @@ void Node::order(const std::string& what) {
   // Wait on a separate WaitHub. The lab's hub aborts every wait once the case has failed, but init commands
   // also undo the faults of a failed case.
   WaitHub().wait(
-      fmt::format("{} to carry out {}", name(), what), Deadline::of_host(30s),
+      fmt::format("{} to carry out {}", name(), what), Deadline::in_host_time(30s),
       [&] {
         const std::lock_guard lock(mutex_);
         if (init_reply_.contains("failed"))
           fail(ErrorKind::check, "{}: cannot carry out {}: {}", name(), what,
                std::generic_category().message(std::stoi(init_reply_["failed"])));
-        return Seen{!running_ || !init_reply_.empty(), "init has not answered"};
+        return PredicateResult{!running_ || !init_reply_.empty(), "init has not answered"};
       },
       5ms);
 }
 
 void Node::stop_clock_sampling() {
-  services_.readers->untick(this);
-  const GuestClock clock = clock_->clock();
+  services_.readers->remove_periodic_job(this);
+  const GuestClock clock = clock_pinger_->clock();
   if (!clock.stretches().empty())
     services_.events->add(number(), event_type::kGuestClock,
                           {{"incarnation", incarnation()}, {"clock", clock}});
 }
 
-void Node::handle(const KernelReport& report) {
+void Node::handle_kernel_report(const KernelReport& report) {
   services_.events->add(
       Event{report.at, number(), event_source::kConsole, name_of(report.kind), {{"title", report.title}}});
   {
     const std::lock_guard lock(mutex_);
-    reports_.push_back(report);
+    reports_since_boot_.push_back(report);
   }
   if (report_listener_) report_listener_(number(), report);
 }
 
 void Node::flush_reports() {
-  services_.readers->exclusively([this] {
-    if (parser_) parser_->flush(Clock::now());
+  services_.readers->run_between_callbacks([this] {
+    if (kernel_report_parser_) kernel_report_parser_->flush(Clock::now());
   });
 }
 

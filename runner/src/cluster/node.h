@@ -130,12 +130,12 @@ class Node {
   /// power_on() or power_off() discards the memory.
   bool memory_kept() const { return memory_kept_; }
   /// Returns a file descriptor that becomes readable when the node next dies or is powered off.
-  const StopFd& gone() const { return *gone_.back(); }
+  const StopFd& gone() const { return *incarnation_end_fds_.back(); }
   /// Returns the number of power-ons so far.
   int incarnation() const;
   /// Returns the time of the last power_on().
-  TimePoint asked_at() const { return power_on_time_; }
-  //ALIAS TimePoint asked_at() const { return power_on_time(); }  ///< name in earlier releases
+  TimePoint power_on_time() const { return power_on_time_; }
+  TimePoint asked_at() const { return power_on_time(); }  ///< name in earlier releases
 
   /// Runs a shell command and returns its stdout. If the command fails, throws ErrorKind::check with the
   /// node, command, exit status and stderr.
@@ -148,8 +148,8 @@ class Node {
   /// Sends the command `what` (images/init/order.h) to the guest's init through the trace port, which needs
   /// neither network nor SSH. Returns when init has executed it or the node has died. Throws ErrorKind::check
   /// with the errno if the command failed.
-  void order(const std::string& what);
-  //ALIAS void order(const std::string& what) { run_init_command(what); }  ///< name in earlier releases
+  void run_init_command(const std::string& what);
+  void order(const std::string& what) { run_init_command(what); }  ///< name in earlier releases
 
   /// Completes and delivers the kernel reports that have received no new console line for a while.
   void flush_reports();
@@ -166,8 +166,8 @@ class Node {
   /// Returns whether suspend() has paused the node.
   bool suspended() const { return suspended_; }
   /// Resumes a running node after suspend() or a SIGSTOP of its QEMU. Returns whether it was suspended.
-  bool let_run();
-  //ALIAS bool let_run() { return resume_if_paused(); }  ///< name in earlier releases
+  bool resume_if_paused();
+  bool let_run() { return resume_if_paused(); }  ///< name in earlier releases
 
   Domain& domain();
   /// Returns the CPU time that the node's QEMU processes have used so far, summed over all boots.
@@ -180,21 +180,21 @@ class Node {
   void cut_power();  ///< destroys the domain; the caller must hold power_mutex_
   /// Throws ErrorKind::kernel if there is a fatal kernel report. Call with mutex_ locked.
   void fail_if_kernel_failed() const;
-  void console_line(const StampedLine& line);
-  void console_closed(TimePoint at);
-  void trace_line(const StampedLine& line);
+  void handle_console_line(const StampedLine& line);
+  void handle_console_closed(TimePoint at);
+  void handle_trace_line(const StampedLine& line);
   /// Stores `line` and returns true if it is init's reply to run_init_command().
   bool take_init_reply(const TraceLine& line);
   /// Stops sampling the guest's clock and adds the result to the timeline.
   void stop_clock_sampling();
-  void handle(const KernelReport& report);
+  void handle_kernel_report(const KernelReport& report);
   /// Returns whether the guest kernel has reached the end of panic().
-  bool halted() const;
+  bool guest_has_halted() const;
   /// Marks the node as dead after its guest has halted while QEMU still runs. Kills QEMU, or only stops QEMU
   /// if the on_gone() listener wants a memory dump.
-  void end_halted(TimePoint at);
+  void mark_halted_guest_dead(TimePoint at);
   /// Marks the node as dead. `qemu` is the PID of QEMU if the guest has halted, and 0 otherwise.
-  void end(TimePoint at, pid_t qemu = 0);
+  void mark_dead(TimePoint at, pid_t qemu = 0);
 
   NodeServices services_;
   NodePlan plan_;
@@ -205,26 +205,26 @@ class Node {
   mutable std::mutex mutex_;
   // One descriptor per boot of the node, raised when that boot ends. Old entries stay, because RemoteProcess
   // objects refer to them.
-  std::vector<std::unique_ptr<StopFd>> gone_;
+  std::vector<std::unique_ptr<StopFd>> incarnation_end_fds_;
   std::unique_ptr<LineSource> console_;
   std::unique_ptr<LineSource> trace_;
-  std::shared_ptr<ClockPinger> clock_;  // per incarnation; the reader loop calls it
+  std::shared_ptr<ClockPinger> clock_pinger_;  // per incarnation; the reader loop calls it
   std::unique_ptr<Domain> domain_;
   std::unique_ptr<SshConnection> ssh_;
-  std::optional<KernelReportParser> parser_;  // on the reader thread only
-  std::vector<KernelReport> reports_;
-  std::string last_line_;
-  int init_commands_ = 0;                          // commands sent to init so far
+  std::optional<KernelReportParser> kernel_report_parser_;  // on the reader thread only
+  std::vector<KernelReport> reports_since_boot_;
+  std::string last_console_line_;
+  int init_command_count_ = 0;                     // commands sent to init so far
   std::map<std::string, std::string> init_reply_;  // fields of init's last reply
   std::atomic<bool> suspended_ = false;
   std::atomic<bool> memory_kept_ = false;
   bool running_ = false;
-  bool ready_line_ = false;
-  bool by_host_ = false;
-  bool by_watchdog_ = false;
+  bool saw_ready_line_ = false;
+  bool stopped_by_host_ = false;
+  bool stopped_by_watchdog_ = false;
   int incarnation_ = 0;
   TimePoint power_on_time_;
-  Duration past_cpu_ = Duration::zero();
+  Duration earlier_incarnations_cpu_time_ = Duration::zero();
 };
 
 }  // namespace o2lab

@@ -77,7 +77,8 @@ TEST_F(NodeTest, PanicDuringDomainCreationIsReportedFromTheConsole) {
     const std::string panic = "[    0.412345] Kernel panic - not syncing: VFS: Unable to mount root fs\r\n";
     EXPECT_EQ(::write(console.get(), panic.data(), panic.size()), static_cast<ssize_t>(panic.size()));
     hub_.wait("the line", Deadline::in(10s), [&] {
-      return Seen{!events_.since(0, [](const Event& e) { return e.kind == "line"; }).empty(), "no line"};
+      return PredicateResult{!events_.since(0, [](const Event& e) { return e.kind == "line"; }).empty(),
+                             "no line"};
     });
     fail(ErrorKind::infra, "qemu unexpectedly closed the monitor");
   });
@@ -129,9 +130,9 @@ TEST_F(NodeTest, InitCommandReturnsWhenInitRepliesInTheTrace) {
     answer("order=1 clock_step=5\n", "order=1 clock_step=5");
     answer("order=2 clock_tick=1\n", "order=2 failed=22");
   });
-  node.order("clock_step=5");
+  node.run_init_command("clock_step=5");
   try {
-    node.order("clock_tick=1");
+    node.run_init_command("clock_tick=1");
     ADD_FAILURE() << "the failed command did not throw";
   } catch (const Error& error) {
     EXPECT_THAT(error.what(), HasSubstr("node1: cannot carry out clock_tick=1: Invalid argument"));
@@ -158,7 +159,7 @@ TEST_F(NodeTest, PanicStopsQemuIfTheMemoryIsWantedAndKillsItOtherwise) {
       const std::string text = fmt::format("[    9.412345] {}\r\n", line);
       EXPECT_EQ(::write(console_.get(), text.data(), text.size()), static_cast<ssize_t>(text.size()));
     }
-    hub_.wait("its end", Deadline::in(10s), [&] { return Seen{!node.running(), "it runs"}; });
+    hub_.wait("its end", Deadline::in(10s), [&] { return PredicateResult{!node.running(), "it runs"}; });
     siginfo_t state{};
     EXPECT_EQ(::waitid(P_PID, static_cast<id_t>(qemu.pid()), &state, WSTOPPED | WEXITED | WNOWAIT), 0);
     EXPECT_EQ(state.si_code, wanted ? CLD_STOPPED : CLD_KILLED);
@@ -180,7 +181,7 @@ TEST_F(NodeTest, SelfFenceMessageAloneDoesNotMarkTheNodeDead) {
   EXPECT_EQ(::write(console_.get(), output.data(), output.size()), static_cast<ssize_t>(output.size()));
   hub_.wait("both lines", Deadline::in(10s), [&] {
     const size_t lines = events_.since(0, [](const Event& e) { return e.is("console", "line"); }).size();
-    return Seen{lines == 2, fmt::format("{} lines", lines)};
+    return PredicateResult{lines == 2, fmt::format("{} lines", lines)};
   });
   EXPECT_TRUE(node.running());
 }

@@ -6,7 +6,7 @@
 namespace o2lab {
 
 void on_each(const std::vector<Node*>& nodes, const std::function<void(Node&)>& work) {
-  side_by_side(nodes.size(), [&](size_t index) { work(*nodes[index]); });
+  run_in_parallel(nodes.size(), [&](size_t index) { work(*nodes[index]); });
 }
 
 }  // namespace o2lab

@@ -46,19 +46,22 @@ void to_json(nlohmann::json& out, const Topology& t) {
       {"file", t.file.native()},
       {"cluster", {{"name", t.cluster}, {"nodes", t.nodes}, {"fence_method", name_of(t.fence_method)}}},
       {"node",
-       {{"memory", spell_size(t.memory)},
+       {{"memory", format_toml_size(t.memory)},
         {"vcpus", t.vcpus},
         {"image", t.image},
         {"kernels", t.kernels},
         {"host_power", t.host_power},
         {"watchdog", t.watchdog}}},
       {"disk",
-       {{"size", spell_size(t.disk_size)}, {"volumes", t.volumes}, {"slots", t.slots}, {"format", t.format}}},
+       {{"size", format_toml_size(t.disk_size)},
+        {"volumes", t.volumes},
+        {"slots", t.slots},
+        {"format", t.format}}},
       {"heartbeat", {{"dead_threshold", t.dead_threshold}}},
       {"o2net",
-       {{"idle_timeout", spell(t.idle_timeout)},
-        {"keepalive_delay", spell(t.keepalive_delay)},
-        {"reconnect_delay", spell(t.reconnect_delay)}}},
+       {{"idle_timeout", format_toml_duration(t.idle_timeout)},
+        {"keepalive_delay", format_toml_duration(t.keepalive_delay)},
+        {"reconnect_delay", format_toml_duration(t.reconnect_delay)}}},
       {"derived",
        {{"dead_time_s", to_seconds(t.dead_time())},
         {"write_timeout_s", to_seconds(t.write_timeout())},
@@ -67,7 +70,7 @@ void to_json(nlohmann::json& out, const Topology& t) {
   if (t.stack == Topology().stack) return;
   out["cluster"]["stack"] = t.stack;
   out["disk"]["file_system"] = t.file_system;
-  out["dlm"] = {{"token", spell(t.token)}, {"protocol", t.dlm_protocol}};
+  out["dlm"] = {{"token", format_toml_duration(t.token)}, {"protocol", t.dlm_protocol}};
 }
 
 }  // namespace o2lab

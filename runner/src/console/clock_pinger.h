@@ -27,9 +27,9 @@ class ClockPinger {
   /// Sends a request when one is due. Call it regularly (ReaderLoop::add_periodic_job()).
   void tick(TimePoint now);
   /// Consumes the line if it is a reply to a clock request, and returns whether it was.
-  bool take(const TraceLine& line, TimePoint at);
-  // ALIAS /// Name in earlier releases.
-  // ALIAS bool take(const TraceLine& line, TimePoint at) { return consume_clock_reply(line, at); }
+  bool consume_clock_reply(const TraceLine& line, TimePoint at);
+  /// Name in earlier releases.
+  bool take(const TraceLine& line, TimePoint at) { return consume_clock_reply(line, at); }
   /// Returns the mapping from guest time to host time that follows from all samples so far.
   GuestClock clock() const;
 
@@ -39,10 +39,10 @@ class ClockPinger {
   const Send send_;
   mutable std::mutex mutex_;
   std::vector<ClockSample> samples_;
-  int64_t number_ = 0;        // sequence number of the latest request
-  bool waiting_ = false;      // the latest request has no reply yet
-  bool is_periodic_ = false;  // the latest request was sent by tick(), not as a follow-up
-  int follow_ups_left_ = 8;   // requests still to be sent directly after a reply
+  int64_t request_number_ = 0;        // sequence number of the latest request
+  bool awaiting_reply_ = false;       // the latest request has no reply yet
+  bool request_is_periodic_ = false;  // the latest request was sent by tick(), not as a follow-up
+  int extra_pings_left_ = 8;          // requests still to be sent directly after a reply
   TimePoint sent_at_;
 };
 

@@ -13,7 +13,7 @@ bool is_ascii_digit(char c) {
 }
 
 /// Returns the length of the time stamp "[   12.345678]" at the start of `text`, or 0 if there is none.
-size_t stamp_length(std::string_view text) {
+size_t timestamp_length(std::string_view text) {
   if (text.empty() || text[0] != '[') return 0;
   size_t i = 1;
   while (i < text.size() && text[i] == ' ') ++i;
@@ -27,7 +27,7 @@ size_t stamp_length(std::string_view text) {
 }
 
 /// Removes a printk caller such as "[  T123]" from the front of `text`, and returns "T123".
-std::string_view take_caller(std::string_view& text) {
+std::string_view consume_printk_caller(std::string_view& text) {
   if (text.empty() || text[0] != '[') return {};
   size_t i = 1;
   while (i < text.size() && text[i] == ' ') ++i;
@@ -51,17 +51,17 @@ ConsoleLine parse_console_line(std::string_view text) {
     const size_t end = rest.find('>');
     if (end <= 4) rest.remove_prefix(end + 1);
   }
-  size_t stamp = stamp_length(rest);
+  size_t stamp = timestamp_length(rest);
   for (size_t at = rest.find('['); stamp == 0 && at != std::string_view::npos; at = rest.find('[', at + 1)) {
-    stamp = stamp_length(rest.substr(at));
+    stamp = timestamp_length(rest.substr(at));
     if (stamp != 0) rest.remove_prefix(at);
   }
   rest.remove_prefix(stamp);
   line.stamped = stamp != 0;
-  line.caller = take_caller(rest);
+  line.caller = consume_printk_caller(rest);
   if (line.caller.empty() && line.stamped && rest.starts_with(" [")) {
     std::string_view spaced = rest.substr(1);
-    line.caller = take_caller(spaced);
+    line.caller = consume_printk_caller(spaced);
     if (!line.caller.empty()) rest = spaced;
   }
   if ((line.stamped || !line.caller.empty()) && rest.starts_with(' ')) rest.remove_prefix(1);

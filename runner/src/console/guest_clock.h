@@ -50,9 +50,9 @@ class GuestClock {
 
   /// Returns the host time of an event with the guest time stamp `guest_ns`. The result is never later than
   /// `arrived_ns`, the time at which the event reached the host. It is empty if there are no samples.
-  std::optional<HostMoment> host(int64_t guest_ns, int64_t arrived_ns) const;
-  // ALIAS /// Name in earlier releases.
-  // ALIAS auto host(int64_t guest, int64_t arrived) const { return to_host_time(guest, arrived); }
+  std::optional<HostMoment> to_host_time(int64_t guest_ns, int64_t arrived_ns) const;
+  /// Name in earlier releases.
+  auto host(int64_t guest, int64_t arrived) const { return to_host_time(guest, arrived); }
   const std::vector<ClockStretch>& stretches() const { return stretches_; }
 
  private:

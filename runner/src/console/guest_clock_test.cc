@@ -19,7 +19,7 @@ TEST(GuestClock, ErrorOfOneSampleIsHalfItsRoundTrip) {
   const GuestClock clock({ping(10 * kS, 500 * kS, 3 * kMs, 1 * kMs)});
   ASSERT_EQ(clock.stretches().size(), 1U);
   EXPECT_EQ(clock.stretches()[0].round_trip_ns, 4 * kMs);
-  const auto at = clock.host(10 * kS, 600 * kS);
+  const auto at = clock.to_host_time(10 * kS, 600 * kS);
   ASSERT_TRUE(at);
   EXPECT_NEAR(static_cast<double>(at->ns), 509.999e9, 2000);  // the middle: 1 ms before the truth
   EXPECT_GE(at->error_ns, 2 * kMs);
@@ -30,7 +30,7 @@ TEST(GuestClock, SamplesNarrowEachOthersBounds) {
   // One sample has a slow request, the other a slow reply. Together they narrow the range to 0.2 ms.
   const GuestClock clock(
       {ping(10 * kS, 500 * kS, 9 * kMs, kMs / 10), ping(10 * kS + kMs, 500 * kS, kMs / 10, 9 * kMs)});
-  const auto at = clock.host(10 * kS, 600 * kS);
+  const auto at = clock.to_host_time(10 * kS, 600 * kS);
   EXPECT_NEAR(static_cast<double>(at->ns), 510e9, 2000);
   EXPECT_LE(at->error_ns, kMs / 10 + 3000);
 }
@@ -38,7 +38,7 @@ TEST(GuestClock, SamplesNarrowEachOthersBounds) {
 TEST(GuestClock, ErrorGrowsAwayFromSamples) {
   const GuestClock clock({ping(10 * kS, 500 * kS, kMs, kMs)});
   // 100 ppm of 100 s
-  EXPECT_NEAR(static_cast<double>(clock.host(110 * kS, 700 * kS)->error_ns), 11e6, 1e4);
+  EXPECT_NEAR(static_cast<double>(clock.to_host_time(110 * kS, 700 * kS)->error_ns), 11e6, 1e4);
 }
 
 TEST(GuestClock, TrueTimeIsWithinTheErrorForAnyDelays) {
@@ -52,7 +52,7 @@ TEST(GuestClock, TrueTimeIsWithinTheErrorForAnyDelays) {
   ASSERT_EQ(clock.stretches().size(), 1U);
   for (int i = 0; i < 60; ++i) {
     const int64_t truth = (5 + i) * kS + 500 * kS + i * 40'000;
-    const auto at = clock.host((5 + i) * kS, truth + kS);
+    const auto at = clock.to_host_time((5 + i) * kS, truth + kS);
     EXPECT_LE(std::abs(at->ns - truth), at->error_ns) << i;
     EXPECT_LE(at->error_ns, 2 * kMs) << i;
   }
@@ -64,7 +64,7 @@ TEST(GuestClock, SuspendedGuestHasTwoStretches) {
                           ping(21 * kS, 530 * kS, kMs, kMs), ping(25 * kS, 530 * kS, kMs, kMs)});
   ASSERT_EQ(clock.stretches().size(), 2U);
   const auto host = [&](int64_t guest, int64_t arrived) {
-    return static_cast<double>(clock.host(guest, arrived)->ns) / 1e9;
+    return static_cast<double>(clock.to_host_time(guest, arrived)->ns) / 1e9;
   };
   EXPECT_NEAR(host(18 * kS, 518 * kS + kMs), 518, 0.002);
   EXPECT_NEAR(host(19 * kS + 500 * kMs, 519 * kS + 501 * kMs), 519.5, 0.002) << "arrived before it";
@@ -74,12 +74,12 @@ TEST(GuestClock, SuspendedGuestHasTwoStretches) {
 
 TEST(GuestClock, EventIsNeverDatedAfterItsArrival) {
   const GuestClock clock({ping(10 * kS, 500 * kS, 9 * kMs, kMs)});
-  EXPECT_EQ(clock.host(10 * kS, 505 * kS)->ns, 505 * kS);
+  EXPECT_EQ(clock.to_host_time(10 * kS, 505 * kS)->ns, 505 * kS);
 }
 
 TEST(GuestClock, ReturnsNothingWithoutSamples) {
-  EXPECT_FALSE(GuestClock().host(1, 2));
-  EXPECT_FALSE(GuestClock(std::vector<ClockSample>{}).host(1, 2));
+  EXPECT_FALSE(GuestClock().to_host_time(1, 2));
+  EXPECT_FALSE(GuestClock(std::vector<ClockSample>{}).to_host_time(1, 2));
 }
 
 TEST(GuestClock, RoundTripsThroughJson) {

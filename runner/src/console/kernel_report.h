@@ -106,19 +106,21 @@ class KernelReportParser {
   };
 
   void handle_line(Stream& stream, const ConsoleLine& line, std::string_view text, TimePoint at);
-  void open(Stream& stream, ReportKind kind, const ConsoleLine& line, std::string_view text, TimePoint at);
-  void append(Stream& stream, const ConsoleLine& line, std::string_view text, TimePoint at);
-  void close(Stream& stream, bool complete);
-  void close_all(bool complete);
+  void begin_report(Stream& stream, ReportKind kind, const ConsoleLine& line, std::string_view text,
+                    TimePoint at);
+  void append_to_report(Stream& stream, const ConsoleLine& line, std::string_view text, TimePoint at);
+  void end_report(Stream& stream, bool complete);
+  void end_all_reports(bool complete);
   void emit_single_line_report(ReportKind kind, const std::string& title, std::string_view text,
                                TimePoint at);
-  void add_to_prelude(Stream& stream, const ConsoleLine& line, std::string_view text, TimePoint at);
+  void buffer_line_before_headline(Stream& stream, const ConsoleLine& line, std::string_view text,
+                                   TimePoint at);
 
   const Callback on_report_;
-  std::map<std::string, Stream> streams_;
-  bool stamped_ = false;
-  uint64_t line_ = 0;
-  std::string last_fault_;  ///< title of the latest fault report; last_fault_line_ is its last line
+  std::map<std::string, Stream> streams_by_caller_;
+  bool seen_timestamp_ = false;
+  uint64_t line_index_ = 0;
+  std::string last_fault_title_;  ///< title of the latest fault report; last_fault_line_ is its last line
   uint64_t last_fault_line_ = 0;
 };
 

@@ -27,8 +27,9 @@ LineSource::LineSource(ReaderLoop& loop, Options options)
         if (options_.on_line) options_.on_line(line);
       }) {
   if (!options_.raw_file.empty()) {
-    raw_ = UniqueFd(::open(options_.raw_file.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644));
-    if (!raw_) fail_errno(fmt::format("create {}", options_.raw_file.native()));
+    raw_file_fd_ =
+        UniqueFd(::open(options_.raw_file.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644));
+    if (!raw_file_fd_) fail_errno(fmt::format("create {}", options_.raw_file.native()));
   }
   loop_.watch(listener_.get(), [this] { accept_client(); });
 }
@@ -41,7 +42,7 @@ LineSource::~LineSource() {
 
 bool LineSource::send(std::string_view text) {
   bool sent = false;
-  loop_.exclusively([&] {
+  loop_.run_between_callbacks([&] {
     sent = client_ && ::send(client_.get(), text.data(), text.size(), MSG_DONTWAIT | MSG_NOSIGNAL) ==
                           static_cast<ssize_t>(text.size());
   });
@@ -49,7 +50,7 @@ bool LineSource::send(std::string_view text) {
 }
 
 void LineSource::drain() {
-  loop_.exclusively([&] { read_client(std::numeric_limits<size_t>::max()); });
+  loop_.run_between_callbacks([&] { read_client(std::numeric_limits<size_t>::max()); });
 }
 
 void LineSource::accept_client() {
@@ -58,7 +59,7 @@ void LineSource::accept_client() {
   if (client_) {
     // A new QEMU has connected before all output of the previous QEMU was read. Read that output first.
     read_client(std::numeric_limits<size_t>::max());
-    if (client_) end_client();
+    if (client_) close_client();
   }
   client_ = std::move(client);
   loop_.watch(client_.get(), [this] { read_client(kMaxBytesPerWakeup); });
@@ -71,7 +72,7 @@ void LineSource::read_client(size_t budget) {
     if (n < 0 && errno == EINTR) continue;
     if (n < 0 && errno == EAGAIN) return;
     if (n <= 0) {
-      end_client();
+      close_client();
       return;
     }
     const std::string_view bytes(buffer, static_cast<size_t>(n));
@@ -81,7 +82,7 @@ void LineSource::read_client(size_t budget) {
   }
 }
 
-void LineSource::end_client() {
+void LineSource::close_client() {
   loop_.unwatch(client_.get());
   client_.reset();
   splitter_.finish();
@@ -89,11 +90,11 @@ void LineSource::end_client() {
 }
 
 void LineSource::append_to_raw_file(std::string_view bytes) {
-  while (raw_ && !bytes.empty()) {
-    const ssize_t n = ::write(raw_.get(), bytes.data(), bytes.size());
+  while (raw_file_fd_ && !bytes.empty()) {
+    const ssize_t n = ::write(raw_file_fd_.get(), bytes.data(), bytes.size());
     if (n < 0 && errno == EINTR) continue;
     if (n < 0) {
-      raw_.reset();
+      raw_file_fd_.reset();
       return;
     }
     bytes.remove_prefix(static_cast<size_t>(n));

@@ -42,14 +42,14 @@ class LineSource {
   /// Reads until the socket is empty or `budget` bytes are read, so that one busy node does not delay the
   /// others.
   void read_client(size_t budget);
-  void end_client();
+  void close_client();
   void append_to_raw_file(std::string_view bytes);
 
   ReaderLoop& loop_;
   const Options options_;
   const UniqueFd listener_;
   UniqueFd client_;
-  UniqueFd raw_;
+  UniqueFd raw_file_fd_;
   LineSplitter splitter_;
 };
 

@@ -46,7 +46,7 @@ class LineSourceTest : public testing::Test {
   void wait_for(size_t count) {
     hub_.wait("lines", Deadline::in(10s), [&] {
       const auto now = seen();
-      return Seen{now.size() >= count, now.empty() ? "" : now.back()};
+      return PredicateResult{now.size() >= count, now.empty() ? "" : now.back()};
     });
   }
   static void send(const UniqueFd& fd, std::string_view text) {
@@ -100,7 +100,7 @@ TEST_F(LineSourceTest, RecreatedSourceAppendsToTheSameFile) {
   const UniqueFd qemu = connect_unix(dir_ / "console");
   send(qemu, "second\n");
   hub_.wait("the second line", Deadline::in(10s), [&] {
-    return Seen{seen().back() == "second", seen().back()};
+    return PredicateResult{seen().back() == "second", seen().back()};
   });
   EXPECT_EQ(read_file(dir_ / "node1.console"), "first power-on\nsecond\n");
 }
@@ -130,7 +130,9 @@ TEST_F(LineSourceTest, ManySourcesShareTheThread) {
   for (int i = 0; i < 16; ++i) clients.push_back(connect_unix(dir_ / ("s" + std::to_string(i))));
   for (int round = 0; round < 50; ++round)
     for (const UniqueFd& client : clients) send(client, "line\n");
-  hub_.wait("all lines", Deadline::in(10s), [&] { return Seen{lines == 800, std::to_string(lines)}; });
+  hub_.wait("all lines", Deadline::in(10s), [&] {
+    return PredicateResult{lines == 800, std::to_string(lines)};
+  });
   sources.clear();
 }
 

@@ -32,19 +32,19 @@ class ReaderLoop {
   /// hold a lock that a callback takes.
   void unwatch(int fd);
   /// Calls `job` about every 200 ms on the loop's thread, until remove_periodic_job() with the same owner.
-  void tick(const void* owner, Ready job);
-  // ALIAS /// Name in earlier releases.
-  // ALIAS void tick(const void* owner, Ready job) { add_periodic_job(owner, std::move(job)); }
-  void untick(const void* owner);
-  // ALIAS void untick(const void* owner) { remove_periodic_job(owner); }  ///< earlier name
+  void add_periodic_job(const void* owner, Ready job);
+  /// Name in earlier releases.
+  void tick(const void* owner, Ready job) { add_periodic_job(owner, std::move(job)); }
+  void remove_periodic_job(const void* owner);
+  void untick(const void* owner) { remove_periodic_job(owner); }  ///< earlier name
   /// Runs `job` while no callback runs. Any thread may call this, callbacks included.
-  void exclusively(const std::function<void()>& job);
-  // ALIAS /// Name in earlier releases.
-  // ALIAS void exclusively(const std::function<void()>& job) { run_between_callbacks(job); }
+  void run_between_callbacks(const std::function<void()>& job);
+  /// Name in earlier releases.
+  void exclusively(const std::function<void()>& job) { run_between_callbacks(job); }
 
  private:
-  void serve();
-  void run_ticks();
+  void run_event_loop();
+  void run_periodic_jobs();
   void dispatch(int fd, uint64_t generation);
 
   const UniqueFd epoll_;
@@ -56,8 +56,8 @@ class ReaderLoop {
     std::shared_ptr<Ready> ready;
   };
   std::map<int, Watched> watched_;
-  std::map<const void*, Ready> ticks_;
-  uint64_t generation_ = 0;
+  std::map<const void*, Ready> periodic_jobs_;
+  uint64_t watch_generation_ = 0;
   std::thread thread_;
 };
 

@@ -13,10 +13,10 @@ namespace {
 
 /// Returns the function of a reliable stack frame such as " o2net_x+0x12/0x34 [mod]". Returns an empty string
 /// for an unreliable frame (" ? o2net_x+…").
-std::string frame_of(std::string_view body) {
+std::string reliable_frame_function(std::string_view body) {
   if (!body.starts_with(' ')) return {};
   body.remove_prefix(std::min(body.find_first_not_of(' '), body.size()));
-  return symbol_of(body);
+  return function_name_of_symbol(body);
 }
 
 // Functions that only print a report, wait, lock or allocate. Their caller shows where the problem is.
@@ -112,13 +112,13 @@ constexpr std::array kGenericFrames{"dump_stack",
                                     "list_del_init",
                                     "__list_del_entry"};
 
-bool is_generic_frame(const std::string& name) {
+bool is_uninformative_frame(const std::string& name) {
   return std::find(kGenericFrames.begin(), kGenericFrames.end(), name) != kGenericFrames.end();
 }
 
 }  // namespace
 
-std::string symbol_of(std::string_view text) {
+std::string function_name_of_symbol(std::string_view text) {
   const size_t plus = text.find("+0x");
   if (plus == std::string_view::npos || plus == 0) return {};
   std::string_view name = text.substr(0, plus);
@@ -128,23 +128,23 @@ std::string symbol_of(std::string_view text) {
   return std::string(name);
 }
 
-std::vector<std::string> telling_frames(const std::vector<std::string>& bodies, size_t from,
-                                        size_t max_frames) {
+std::vector<std::string> significant_frames(const std::vector<std::string>& bodies, size_t from,
+                                            size_t max_frames) {
   std::vector<std::string> out;
   bool in_trace = false;
   for (size_t i = from; i < bodies.size() && out.size() < max_frames; ++i) {
     if (bodies[i].starts_with("Call Trace:")) in_trace = true;
     if (!in_trace) continue;
-    std::string name = frame_of(bodies[i]);
-    if (!name.empty() && !is_generic_frame(name)) out.push_back(std::move(name));
+    std::string name = reliable_frame_function(bodies[i]);
+    if (!name.empty() && !is_uninformative_frame(name)) out.push_back(std::move(name));
   }
   return out;
 }
 
-std::vector<std::string> telling_frames(const std::string& text, size_t max_frames) {
+std::vector<std::string> significant_frames(const std::string& text, size_t max_frames) {
   std::vector<std::string> bodies;
   for (const std::string& line : split_lines(text)) bodies.emplace_back(parse_console_line(line).body);
-  return telling_frames(bodies, 0, max_frames);
+  return significant_frames(bodies, 0, max_frames);
 }
 
 }  // namespace o2lab

@@ -16,12 +16,12 @@ namespace o2lab {
 /// line is matched, because the same words may occur inside other text.
 std::optional<ReportKind> headline_kind(std::string_view body);
 
-struct Note {
+struct SingleLineReport {
   ReportKind kind;
   std::string title;
 };
 /// Returns the report if this line is a complete report by itself.
-std::optional<Note> note_of(std::string_view body);
+std::optional<SingleLineReport> single_line_report_of(std::string_view body);
 
 /// Returns true if a report of kind ocfs2_error is only a consequence of disk errors, such as an aborted
 /// journal.
@@ -29,21 +29,21 @@ bool follows_from_io_errors(std::string_view title);
 
 /// Returns true for lockdep's false positive about fs/dlm walking a list under SRCU with the plain RCU macro.
 /// Linux 6.12 prints it whenever the DLM starts.
-bool is_dlm_list_under_srcu(std::string_view text);
+bool is_dlm_srcu_false_positive(std::string_view text);
 
 /// Returns whether `body` is the last line of a multi-line kernel report of this kind.
-bool ends_block(ReportKind kind, std::string_view body);
+bool is_last_report_line(ReportKind kind, std::string_view body);
 /// Returns whether `body` ends the main part of a kernel report. Only trailing lines, for which
 /// is_report_trailer_line() is true, belong to the report afterwards.
-bool begins_tail(ReportKind kind, std::string_view body);
-bool is_tail_line(ReportKind kind, std::string_view body);
+bool begins_report_trailer(ReportKind kind, std::string_view body);
+bool is_report_trailer_line(ReportKind kind, std::string_view body);
 /// Returns whether `body`, which looks like the start of a new report, belongs to the unfinished report of
 /// kind `open`. An example is "Oops: 0002 [#1]" after "BUG: kernel NULL pointer …".
-bool belongs_to(ReportKind open, std::string_view body);
+bool continues_block(ReportKind open, std::string_view body);
 /// Returns true for a line that may precede a headline, such as "cut here" or "======".
-bool is_prelude(std::string_view body);
+bool may_precede_headline(std::string_view body);
 
 /// The title of a block, from its lines without prefixes; `headline` is the index of the headline in them.
-std::string title_of(ReportKind kind, const std::vector<std::string>& bodies, size_t headline);
+std::string kernel_report_title(ReportKind kind, const std::vector<std::string>& bodies, size_t headline);
 
 }  // namespace o2lab

@@ -19,8 +19,8 @@ int refuse_debuginfo_lookup(Dwfl_Module*, void**, const char*, Dwarf_Addr, const
 }
 
 /// Uses only the debug information of the build and never looks for it elsewhere.
-const Dwfl_Callbacks kOffline = {dwfl_build_id_find_elf, refuse_debuginfo_lookup,
-                                 dwfl_offline_section_address, nullptr};
+const Dwfl_Callbacks kLocalDebuginfoCallbacks = {dwfl_build_id_find_elf, refuse_debuginfo_lookup,
+                                                 dwfl_offline_section_address, nullptr};
 
 std::string as_module_name(std::string name) {
   std::replace(name.begin(), name.end(), '-', '_');
@@ -38,9 +38,9 @@ fs::path find_module(const fs::path& dir, const std::string& module) {
 }  // namespace
 
 /// An open ELF file with debug information.
-class StackLines::File {
+class StackTraceSymbolizer::DebugInfoFile {
  public:
-  explicit File(const fs::path& path) : dwfl_(dwfl_begin(&kOffline), &dwfl_end) {
+  explicit DebugInfoFile(const fs::path& path) : dwfl_(dwfl_begin(&kLocalDebuginfoCallbacks), &dwfl_end) {
     module_ = dwfl_report_offline(dwfl_.get(), "", path.c_str(), -1);
     if (module_ == nullptr || dwfl_report_end(dwfl_.get(), nullptr, nullptr) != 0)
       fail(ErrorKind::infra, "{}: {}", path.native(), dwfl_errmsg(-1));
@@ -88,19 +88,19 @@ class StackLines::File {
   std::multimap<std::string, Function> functions_;
 };
 
-StackLines::StackLines(fs::path kernel_dir) : kernel_dir_(std::move(kernel_dir)) {}
+StackTraceSymbolizer::StackTraceSymbolizer(fs::path kernel_dir) : kernel_dir_(std::move(kernel_dir)) {}
 
-StackLines::~StackLines() = default;
+StackTraceSymbolizer::~StackTraceSymbolizer() = default;
 
-StackLines::File* StackLines::file_of(const std::string& module) {
+StackTraceSymbolizer::DebugInfoFile* StackTraceSymbolizer::debug_file_for_module(const std::string& module) {
   const auto known = files_.find(module);
   if (known != files_.end()) return known->second.get();
-  std::unique_ptr<File>& file = files_[module];
+  std::unique_ptr<DebugInfoFile>& file = files_[module];
   const fs::path path =
       module.empty() ? kernel_dir_ / "vmlinux.debug" : find_module(kernel_dir_ / "modules", module);
   if (path.empty() || !fs::exists(path)) return nullptr;
   try {
-    file = std::make_unique<File>(path);
+    file = std::make_unique<DebugInfoFile>(path);
   } catch (const Error&) {
     // A file that cannot be read is treated as missing, because a stack trace is still useful without line
     // numbers.
@@ -108,13 +108,14 @@ StackLines::File* StackLines::file_of(const std::string& module) {
   return file.get();
 }
 
-std::optional<std::string> StackLines::line_of(const std::string& function, uint64_t offset, uint64_t size,
-                                               const std::string& module) {
-  const File* file = file_of(module);
+std::optional<std::string> StackTraceSymbolizer::source_location_of(const std::string& function,
+                                                                    uint64_t offset, uint64_t size,
+                                                                    const std::string& module) {
+  const DebugInfoFile* file = debug_file_for_module(module);
   return file == nullptr ? std::nullopt : file->line_of(function, offset, size);
 }
 
-std::string StackLines::decode(const std::string& text) {
+std::string StackTraceSymbolizer::add_source_locations(const std::string& text) {
   static const Pattern place(
       R"(([A-Za-z_][A-Za-z0-9_.]*)\+0x([0-9a-f]{1,16})/0x([0-9a-f]{1,16})(?: \[([A-Za-z0-9_]+)\])?)");
   std::string out;
@@ -125,11 +126,11 @@ std::string StackLines::decode(const std::string& text) {
       continue;
     }
     const bool is_exact = contains(rest, "RIP: ");
-    while (const auto match = place.first(rest)) {
+    while (const auto match = place.find_first(rest)) {
       const std::vector<std::string>& found = match->groups;
       const uint64_t offset = std::stoull(found[2], nullptr, 16);
       const uint64_t call = is_exact || offset == 0 ? offset : offset - 1;
-      const auto where = line_of(found[1], call, std::stoull(found[3], nullptr, 16), found[4]);
+      const auto where = source_location_of(found[1], call, std::stoull(found[3], nullptr, 16), found[4]);
       out += match->before + found[0] + (where ? " (" + *where + ")" : "");
       rest = match->after;
     }

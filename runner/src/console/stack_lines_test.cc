@@ -25,12 +25,12 @@ class StackLinesOfThisProgram : public testing::Test {
     fs::create_symlink(fs::read_symlink("/proc/self/exe"), dir_.path() / "vmlinux.debug");
   }
   const TemporaryDir dir_{testing::TempDir()};
-  StackLines lines_{dir_.path()};
+  StackTraceSymbolizer lines_{dir_.path()};
 };
 
 TEST_F(StackLinesOfThisProgram, AddsTheSourceLineToAKnownFrame) {
   EXPECT_GT(o2lab_function_with_lines(3), 0);
-  const std::string out = lines_.decode(
+  const std::string out = lines_.add_source_locations(
       "[   12.5]  ? o2lab_function_with_lines+0x2/0x800\n"
       "[   12.6] RIP: 0010:o2lab_function_with_lines+0x0/0x800\n");
   EXPECT_THAT(
@@ -47,13 +47,13 @@ TEST_F(StackLinesOfThisProgram, LeavesUnknownFramesUnchanged) {
       "  o2lab_function_with_lines+0x2/0x1\n"  // larger than the size given: another function of that name
       "  o2hb_thread+0x10/0x20 [no_module]\n"
       "  f+0xffffffffffffffffffffffff/0x1\n";
-  EXPECT_EQ(lines_.decode(text), text);
+  EXPECT_EQ(lines_.add_source_locations(text), text);
 }
 
-TEST(StackLines, WithoutAKernelNothingChanges) {
+TEST(StackTraceSymbolizer, WithoutAKernelNothingChanges) {
   const TemporaryDir empty(testing::TempDir());
-  StackLines lines(empty.path());
-  EXPECT_EQ(lines.decode("a+0x1/0x2 [ocfs2]\n"), "a+0x1/0x2 [ocfs2]\n");
+  StackTraceSymbolizer lines(empty.path());
+  EXPECT_EQ(lines.add_source_locations("a+0x1/0x2 [ocfs2]\n"), "a+0x1/0x2 [ocfs2]\n");
 }
 
 }  // namespace stack_lines_test

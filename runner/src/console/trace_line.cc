@@ -7,7 +7,7 @@ namespace o2lab {
 
 namespace {
 
-std::map<std::string, std::string> parse_pairs(std::string_view text) {
+std::map<std::string, std::string> parse_key_value_pairs(std::string_view text) {
   std::map<std::string, std::string> out;
   while (!text.empty()) {
     const size_t start = text.find_first_not_of(' ');
@@ -38,7 +38,7 @@ std::optional<TraceLine> parse_trace_line(std::string_view text) {
   const auto [end, error] = std::from_chars(clock.data(), clock.data() + clock.size(), line.guest_seconds);
   if (error != std::errc() || end != clock.data() + clock.size()) return std::nullopt;
   line.event = text.substr(clock_end + 2, event_end - clock_end - 2);
-  line.fields = parse_pairs(text.substr(event_end + 1));
+  line.fields = parse_key_value_pairs(text.substr(event_end + 1));
   return line;
 }
 

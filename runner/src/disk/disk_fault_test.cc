@@ -72,7 +72,7 @@ TEST_F(FaultyPath, RangeHangsWhileOtherRequestsComplete) {
   WaitHub().wait(
       "the write outside", Deadline::in(kIoTimeout),
       [&] {
-        return Seen{done(false) == 1, "unfinished"};
+        return PredicateResult{done(false) == 1, "unfinished"};
       },
       5ms);
   EXPECT_EQ(done(true), 0);
@@ -100,9 +100,9 @@ TEST_F(FaultyPath, HeldRequestsCompleteOnlyWhileHoldsAreBypassed) {
   path_->set({.offset = kMiB, .length = kMiB}, "range");
   Process held = io_in_background({"write -P 7 1M 512"});
   wait_for_writes(1);
-  path_->lift(true);
+  path_->bypass_holds(true);
   EXPECT_TRUE(held.wait(Deadline::in(kIoTimeout)));
-  path_->lift(false);
+  path_->bypass_holds(false);
   Process again = io_in_background({"write -P 7 1M 512"});
   wait_for_writes(2);
   EXPECT_FALSE(writes().back().done());
@@ -183,7 +183,7 @@ TEST_F(FaultyPath, DropLosesHeldWritesAndHealRestoresThePath) {
   path_->set({.action = Action::delay, .delay = 1h}, "all");
   Process behind = io_in_background({"write -P 7 1M 512"});
   wait_for_writes(1);
-  path_->drop();
+  path_->discard_all_writes();
   EXPECT_TRUE(behind.wait(Deadline::in(kIoTimeout)));
   EXPECT_EQ(writes()[0].error, "EIO");
   EXPECT_FALSE(io({"write -P 8 1M 512"}));

@@ -32,7 +32,7 @@ const char* name_of(DiskRequest::Kind kind) {
 namespace {
 
 /// Decodes a hex string and pads the result with zeros to `length` bytes.
-std::optional<std::vector<std::byte>> bytes_of(std::string_view hex, uint64_t length) {
+std::optional<std::vector<std::byte>> decode_hex_padded(std::string_view hex, uint64_t length) {
   constexpr uint64_t kMaxLength = 1 << 20;
   if (hex.size() % 2 != 0 || length > kMaxLength || hex.size() / 2 > length) return std::nullopt;
   std::vector<std::byte> out(length);
@@ -53,7 +53,7 @@ std::string_view take_word(std::string_view& text) {
   return word;
 }
 
-std::optional<DiskRequest::Kind> kind_of(std::string_view word) {
+std::optional<DiskRequest::Kind> parse_request_kind(std::string_view word) {
   using Kind = DiskRequest::Kind;
   if (word == "cache") return Kind::read;
   for (const Kind kind : {Kind::read, Kind::write, Kind::flush, Kind::trim, Kind::zero})
@@ -78,15 +78,15 @@ void DiskLogParser::feed(std::string_view text) {
 
 void DiskLogParser::parse_line(std::string_view text) {
   const std::optional<uint64_t> stamp = parse_number<uint64_t>(take_word(text));
-  if (!stamp || !parse_record(text, from_ns(static_cast<int64_t>(*stamp)))) ++skipped_;
+  if (!stamp || !parse_record(text, from_ns(static_cast<int64_t>(*stamp)))) ++invalid_line_count_;
 }
 
 bool DiskLogParser::parse_record(std::string_view text, TimePoint at) {
   const std::string_view word = take_word(text);
-  if (word == "full") full_ = true;
+  if (word == "full") size_limit_reached_ = true;
   // A "ready" line means that nbdkit has restarted. Unfinished requests of the previous nbdkit will never
   // complete, and their ids are used again.
-  if (word == "ready") unfinished_.clear();
+  if (word == "ready") unfinished_requests_.clear();
   if (word == "full" || word == "ready" || word == "rule" || word == "rule-over") return true;
   const size_t dot = word.find('.');
   if (dot == std::string_view::npos) return false;
@@ -98,17 +98,17 @@ bool DiskLogParser::parse_record(std::string_view text, TimePoint at) {
 }
 
 bool DiskLogParser::parse_completion(std::string_view text, uint64_t connection, uint64_t id, TimePoint at) {
-  const auto it = unfinished_.find({connection, id});
-  if (it == unfinished_.end()) return false;
+  const auto it = unfinished_requests_.find({connection, id});
+  if (it == unfinished_requests_.end()) return false;
   DiskRequest& request = requests_[it->second];
   request.finished = at;
   if (take_word(text) == "failed") request.error = text;
-  unfinished_.erase(it);
+  unfinished_requests_.erase(it);
   return true;
 }
 
 bool DiskLogParser::parse_request(std::string_view text, uint64_t connection, uint64_t id, TimePoint at) {
-  const std::optional<DiskRequest::Kind> kind = kind_of(take_word(text));
+  const std::optional<DiskRequest::Kind> kind = parse_request_kind(take_word(text));
   const std::optional<uint64_t> offset = parse_number<uint64_t>(take_word(text));
   const std::optional<uint64_t> length = parse_number<uint64_t>(take_word(text));
   if (!kind || !offset || !length) return false;
@@ -124,14 +124,14 @@ bool DiskLogParser::parse_request(std::string_view text, uint64_t connection, ui
     if (more == "fua") {
       request.fua = true;
     } else if (more.starts_with("data=")) {
-      auto content = bytes_of(more.substr(5), *length);
+      auto content = decode_hex_padded(more.substr(5), *length);
       if (!content) return false;
       request.content = std::move(*content);
     } else {
       return false;
     }
   }
-  unfinished_[{connection, id}] = requests_.size();
+  unfinished_requests_[{connection, id}] = requests_.size();
   requests_.push_back(std::move(request));
   return true;
 }

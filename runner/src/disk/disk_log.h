@@ -56,9 +56,9 @@ class DiskLogParser {
   void feed(std::string_view text);
   const std::vector<DiskRequest>& requests() const { return requests_; }
   /// Number of lines without a valid timestamp or with missing fields (disk full while nbdkit wrote).
-  size_t skipped() const { return skipped_; }
+  size_t skipped() const { return invalid_line_count_; }
   /// Whether the log has reached its limit, so that later requests are missing.
-  bool full() const { return full_; }
+  bool full() const { return size_limit_reached_; }
 
  private:
   void parse_line(std::string_view text);
@@ -69,9 +69,9 @@ class DiskLogParser {
   std::string partial_line_;
   std::vector<DiskRequest> requests_;
   /// index in requests_ of each request without a completion, by (connection, id)
-  std::map<std::pair<uint64_t, uint64_t>, size_t> unfinished_;
-  size_t skipped_ = 0;
-  bool full_ = false;
+  std::map<std::pair<uint64_t, uint64_t>, size_t> unfinished_requests_;
+  size_t invalid_line_count_ = 0;
+  bool size_limit_reached_ = false;
 };
 
 /// Reads the request log file of one node's disk path, while nbdkit may still be appending to the file.

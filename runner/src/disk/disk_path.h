@@ -52,8 +52,8 @@ class DiskPath {
 
   /// While `on` is true, no fault rule blocks requests, and blocked requests continue. The rules stay set.
   /// This lets the QEMU of a suspended node finish its disk requests. No event is logged.
-  virtual void lift(bool on) = 0;
-  // ALIAS void lift(bool on) { bypass_holds(on); }  ///< name in earlier releases
+  virtual void bypass_holds(bool on) = 0;
+  void lift(bool on) { bypass_holds(on); }  ///< name in earlier releases
 
   /// Removes all faults: nothing is held and nothing fails.
   virtual void heal() = 0;
@@ -61,8 +61,8 @@ class DiskPath {
   /// events lose_writes_on and lose_writes_off.
   virtual void lose_writes() = 0;
   /// Loses all held writes and every later one: calls lose_writes(), then removes all other faults.
-  virtual void drop() = 0;
-  // ALIAS void drop() { discard_all_writes(); }  ///< earlier name
+  virtual void discard_all_writes() = 0;
+  void drop() { discard_all_writes(); }  ///< earlier name
 
  protected:
   DiskPath() = default;

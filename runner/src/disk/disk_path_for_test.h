@@ -54,7 +54,7 @@ class DiskPathTest : public testing::Test {
     for (const std::string& command : commands) argv.insert(argv.end(), {"-c", command});
     return argv;
   }
-  static RunOutput io(const DiskPath& path, const std::vector<std::string>& commands) {
+  static ProgramResult io(const DiskPath& path, const std::vector<std::string>& commands) {
     return run_program(qemu_io(path, commands), Deadline::in(kIoTimeout));
   }
   Process io_in_background(const DiskPath& path, const std::vector<std::string>& commands) {
@@ -74,7 +74,7 @@ class DiskPathTest : public testing::Test {
         "writes in the log", Deadline::in(kIoTimeout),
         [&] {
           const size_t seen = writes(path).size();
-          return Seen{seen >= count, fmt::format("{}", seen)};
+          return PredicateResult{seen >= count, fmt::format("{}", seen)};
         },
         5ms);
   }

@@ -45,12 +45,12 @@ class RuleTokenizer {
 };
 
 static_assert(std::ranges::all_of(kDiskActions,
-                                  [](const DiskAction& row) { return &row_of(row.action) == &row; }),
+                                  [](const DiskAction& row) { return &action_info(row.action) == &row; }),
               "the rows are in the order of DiskRule::Action");
 
 }  // namespace
 
-bool DiskRule::is_for(bool write, uint64_t at, uint64_t bytes) const {
+bool DiskRule::matches(bool write, uint64_t at, uint64_t bytes) const {
   if (!(write ? writes : reads)) return false;
   if (length == 0) return true;
   const uint64_t end = at + bytes;
@@ -65,7 +65,7 @@ const DiskAction* find_disk_action(std::string_view name) {
 }
 
 const char* name_of(DiskRule::Action action) {
-  return row_of(action).name;
+  return action_info(action).name;
 }
 
 const char* operations_of(const DiskRule& rule) {
@@ -77,9 +77,9 @@ std::string text_of(const DiskRule& rule) {
       fmt::format("{} {}{}", name_of(rule.action), rule.reads ? "r" : "", rule.writes ? "w" : "");
   out += rule.length == 0 ? " all"
                           : fmt::format(" {} {} {}", rule.outside ? "out" : "in", rule.offset, rule.length);
-  if (row_of(rule.action).values == DiskAction::Values::delay)
+  if (action_info(rule.action).values == DiskAction::Values::delay)
     out += fmt::format(" {} {} {}", rule.delay.count(), rule.jitter.count(), rule.seed);
-  if (row_of(rule.action).values == DiskAction::Values::rate)
+  if (action_info(rule.action).values == DiskAction::Values::rate)
     out += fmt::format(" {}", rule.bytes_per_second);
   return out;
 }
@@ -105,14 +105,14 @@ DiskRule parse_disk_rule(std::string_view text) {
     if (rule.length == 0 || rule.offset + rule.length < rule.offset)
       fail(ErrorKind::input, "disk rule '{}': the range is empty or overflows", tokens.all());
   }
-  if (row_of(rule.action).values == DiskAction::Values::delay) {
+  if (action_info(rule.action).values == DiskAction::Values::delay) {
     rule.delay = tokens.duration("delay");
     rule.jitter = tokens.duration("jitter");
     rule.seed = tokens.number("seed");
     if (rule.jitter > rule.delay)
       fail(ErrorKind::input, "disk rule '{}': the jitter is more than the delay", tokens.all());
   }
-  if (row_of(rule.action).values == DiskAction::Values::rate) {
+  if (action_info(rule.action).values == DiskAction::Values::rate) {
     rule.bytes_per_second = tokens.number("rate");
     if (rule.bytes_per_second == 0)
       fail(ErrorKind::input, "disk rule '{}': the rate must not be 0: use hang instead", tokens.all());

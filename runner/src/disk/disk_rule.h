@@ -26,8 +26,8 @@ struct DiskRule {
   uint64_t seed = 0;                   ///< seed of the random numbers for `jitter`
 
   /// Whether the rule applies to at least one byte of a request.
-  bool is_for(bool write, uint64_t at, uint64_t bytes) const;
-  // ALIAS bool is_for(bool w, uint64_t at, uint64_t n) const { return matches(w, at, n); }  ///< earlier name
+  bool matches(bool write, uint64_t at, uint64_t bytes) const;
+  bool is_for(bool w, uint64_t at, uint64_t n) const { return matches(w, at, n); }  ///< earlier name
 };
 
 /// Describes one kind of disk fault. The table kDiskActions defines the rule's text for nbdkit, `o2lab fault
@@ -59,10 +59,10 @@ inline constexpr DiskAction kDiskActions[] = {
 };
 // clang-format on
 
-constexpr const DiskAction& row_of(DiskRule::Action action) {
+constexpr const DiskAction& action_info(DiskRule::Action action) {
   return kDiskActions[static_cast<size_t>(action)];
 }
-// ALIAS inline constexpr auto& row_of = action_info;  ///< name in earlier releases
+inline constexpr auto& row_of = action_info;  ///< name in earlier releases
 /// Returns the entry of kDiskActions with this name, or null.
 const DiskAction* find_disk_action(std::string_view name);
 

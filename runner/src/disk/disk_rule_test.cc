@@ -39,13 +39,13 @@ TEST(DiskRule, MatchesRequestsThatOverlapTheRangeOrItsComplement) {
     const auto offset = static_cast<uint64_t>(at);
     const auto length = static_cast<uint64_t>(bytes);
     rule.outside = false;
-    EXPECT_EQ(rule.is_for(true, offset, length), inside) << at;
+    EXPECT_EQ(rule.matches(true, offset, length), inside) << at;
     rule.outside = true;
-    EXPECT_EQ(rule.is_for(true, offset, length), outside) << at;
+    EXPECT_EQ(rule.matches(true, offset, length), outside) << at;
   }
   rule = {.writes = false};
-  EXPECT_TRUE(rule.is_for(false, 0, 1));
-  EXPECT_FALSE(rule.is_for(true, 0, 1));
+  EXPECT_TRUE(rule.matches(false, 0, 1));
+  EXPECT_FALSE(rule.matches(true, 0, 1));
 }
 
 class Rules : public testing::Test {

@@ -9,7 +9,7 @@ void DiskRules::set(int number, const DiskRule& rule) {
   rules_.insert_or_assign(number, Entry{rule, std::mt19937_64(rule.seed), {}});
 }
 
-TimePoint DiskRules::due(Entry& entry, const Request& request, TimePoint now) {
+TimePoint DiskRules::compute_release_time(Entry& entry, const Request& request, TimePoint now) {
   if (entry.rule.action == DiskRule::Action::delay) {
     const int64_t jitter = entry.rule.jitter.count();
     const auto off = static_cast<int64_t>(entry.random() % static_cast<uint64_t>(2 * jitter + 1)) - jitter;
@@ -29,8 +29,8 @@ DiskRules::Decision DiskRules::evaluate(Request& request, TimePoint now) {
   TimePoint until = now;
   request.changes.clear();
   for (auto& [number, entry] : rules_) {
-    if (!entry.rule.is_for(request.write, request.offset, request.length)) continue;
-    const DiskAction::Effect effect = row_of(entry.rule.action).effect;
+    if (!entry.rule.matches(request.write, request.offset, request.length)) continue;
+    const DiskAction::Effect effect = action_info(entry.rule.action).effect;
     if (effect == DiskAction::Effect::changes)
       request.changes.try_emplace(entry.rule.action, number);
     else if (effect == DiskAction::Effect::fails)
@@ -39,7 +39,8 @@ DiskRules::Decision DiskRules::evaluate(Request& request, TimePoint now) {
       hang = true;
     else {
       auto known = request.due.find(number);
-      if (known == request.due.end()) known = request.due.emplace(number, due(entry, request, now)).first;
+      if (known == request.due.end())
+        known = request.due.emplace(number, compute_release_time(entry, request, now)).first;
       until = std::max(until, known->second);
     }
   }

@@ -57,7 +57,7 @@ class DiskRules {
     std::mt19937_64 random;
     TimePoint busy_until;  ///< for a rate rule: when the last request so far has been transferred
   };
-  static TimePoint due(Entry& entry, const Request& request, TimePoint now);
+  static TimePoint compute_release_time(Entry& entry, const Request& request, TimePoint now);
 
   std::map<int, Entry> rules_;
 };

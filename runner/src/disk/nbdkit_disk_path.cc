@@ -25,13 +25,13 @@ namespace {
 constexpr Duration kStartTimeout = 60s;
 // Setting a rule waits for requests in flight, which can take long on a host with a busy disk.
 constexpr Duration kControlTimeout = 10s;
-constexpr Duration kGrace = 1s;
+constexpr Duration kSigtermGracePeriod = 1s;
 // The maximum number of NBD requests that QEMU 7.2 has in flight (MAX_NBD_REQUESTS in block/nbd.c). While
 // that many are blocked, QEMU sends no others. nbdkit gets one thread per request and four spare threads.
-constexpr size_t kQemuRequests = 16;
-constexpr size_t kThreads = kQemuRequests + 4;
+constexpr size_t kMaxQemuRequestsInFlight = 16;
+constexpr size_t kNbdkitThreadCount = kMaxQemuRequestsInFlight + 4;
 
-nlohmann::json fields_of(const DiskRule& rule, const std::string& range_name, int rule_number) {
+nlohmann::json fault_event_fields(const DiskRule& rule, const std::string& range_name, int rule_number) {
   nlohmann::json out{{"fault", name_of(rule.action)},
                      {"of", range_name},
                      {"operations", operations_of(rule)},
@@ -41,58 +41,59 @@ nlohmann::json fields_of(const DiskRule& rule, const std::string& range_name, in
     out["length"] = rule.length;
     out["outside"] = rule.outside;
   }
-  if (row_of(rule.action).values == DiskAction::Values::delay) {
+  if (action_info(rule.action).values == DiskAction::Values::delay) {
     out["delay_ms"] = to_seconds(rule.delay) * 1000;
     out["jitter_ms"] = to_seconds(rule.jitter) * 1000;
     out["seed"] = rule.seed;
   }
-  if (row_of(rule.action).values == DiskAction::Values::rate) out["bytes_per_second"] = rule.bytes_per_second;
+  if (action_info(rule.action).values == DiskAction::Values::rate)
+    out["bytes_per_second"] = rule.bytes_per_second;
   return out;
 }
 
 }  // namespace
 
-fs::path filter_module() {
+fs::path nbdkit_filter_path() {
   fs::path module = path_in_program_dir("nbdkit-o2lab-filter.so");
   if (!fs::exists(module)) fail(ErrorKind::environment, "{} is missing: run `make runner`", module.native());
   return module;
 }
 
-std::string filter_problem() {
-  const RunOutput loaded =
-      run_program({"nbdkit", "--filter=" + filter_module().native(), "file", "--version"},
-                  Deadline::of_host(kStartTimeout));
+std::string filter_load_error() {
+  const ProgramResult loaded =
+      run_program({"nbdkit", "--filter=" + nbdkit_filter_path().native(), "file", "--version"},
+                  Deadline::in_host_time(kStartTimeout));
   if (loaded.status.ok()) return {};
   return fmt::format(
       "{}: install the nbdkit that this o2lab was built for, or build it again (`make runner`)",
-      trimmed(one_line(loaded.out, 500)));
+      trimmed(to_truncated_line(loaded.out, 500)));
 }
 
 NbdkitDiskPath::NbdkitDiskPath(Options options, EventLog* log) : options_(std::move(options)), log_(log) {
   if (options_.messages.empty()) options_.messages = options_.log_file.native() + ".err";
   socket_prefix_ = (options_.sockets / fmt::format("disk{}-node{}", options_.disk, options_.node)).native();
   remove_files();
-  start();
+  start_nbdkit();
   try {
     connect_control();
   } catch (const Error& error) {
-    end(Duration::zero());
+    stop_nbdkit(Duration::zero());
     // If nbdkit exited by itself, a retry would fail too; if it was slow, the host is busy.
     const bool ended = error.kind() == ErrorKind::environment;
     fail(ended ? ErrorKind::environment : ErrorKind::infra, "nbdkit for {} of node {} failed to start: {}{}",
-         options_.file.native(), options_.node, error.what(), last_message());
+         options_.file.native(), options_.node, error.what(), last_nbdkit_message());
   }
 }
 
 NbdkitDiskPath::~NbdkitDiskPath() {
   // On SIGTERM, nbdkit completes and logs its pending requests. It never exits while a fault blocks a
   // request, so no grace period is given if a fault is set.
-  end(faulty() ? Duration::zero() : kGrace);
+  stop_nbdkit(faulty() ? Duration::zero() : kSigtermGracePeriod);
 }
 
-void NbdkitDiskPath::end(Duration grace) {
+void NbdkitDiskPath::stop_nbdkit(Duration grace) {
   stop_.raise();
-  monitor_.join();
+  monitor_thread_.join();
   process_->stop(grace);
   remove_files();
 }
@@ -100,22 +101,22 @@ void NbdkitDiskPath::end(Duration grace) {
 // nbdkit asks the kernel for SIGTERM when its parent dies (1.32 does so with --foreground alone). The parent
 // is the thread that forked, not the process (PR_SET_PDEATHSIG, prctl(2)). The thread that creates a path may
 // end before it, so each path starts nbdkit from a thread of its own.
-void NbdkitDiskPath::start() {
+void NbdkitDiskPath::start_nbdkit() {
   std::promise<void> promise;
   std::future<void> started = promise.get_future();
-  monitor_ = std::thread([this, &promise] { run_monitor(std::move(promise)); });
+  monitor_thread_ = std::thread([this, &promise] { start_and_monitor_nbdkit(std::move(promise)); });
   try {
     started.get();
   } catch (const Error&) {
-    monitor_.join();
+    monitor_thread_.join();
     throw;
   }
 }
 
-void NbdkitDiskPath::run_monitor(std::promise<void> started) noexcept {
+void NbdkitDiskPath::start_and_monitor_nbdkit(std::promise<void> started) noexcept {
   UniqueFd ended;
   try {
-    process_ = Process::start({command(), {}, options_.messages});
+    process_ = Process::start({nbdkit_command_line(), {}, options_.messages});
     ended = UniqueFd(static_cast<int>(::syscall(SYS_pidfd_open, process_->pid(), 0)));
     if (!ended) fail_errno("pidfd_open");
   } catch (const Error&) {
@@ -129,17 +130,18 @@ void NbdkitDiskPath::run_monitor(std::promise<void> started) noexcept {
   if (stop_.raised()) return;
   const std::lock_guard lock(mutex_);
   const auto status = process_->poll();
-  event(event_type::kDiskPathDied, {{"how", status ? status->text() : ""}, {"said", last_message()}});
+  log_disk_event(event_type::kDiskPathDied,
+                 {{"how", status ? status->text() : ""}, {"said", last_nbdkit_message()}});
 }
 
-std::vector<std::string> NbdkitDiskPath::command() const {
+std::vector<std::string> NbdkitDiskPath::nbdkit_command_line() const {
   std::vector<std::string> out{"nbdkit",
                                "--exit-with-parent",
                                "--log=stderr",
-                               "--threads=" + std::to_string(kThreads),
+                               "--threads=" + std::to_string(kNbdkitThreadCount),
                                "--unix",
                                socket().native(),
-                               "--filter=" + filter_module().native(),
+                               "--filter=" + nbdkit_filter_path().native(),
                                "--filter=fua",
                                "file",
                                options_.file.native(),
@@ -156,11 +158,11 @@ void NbdkitDiskPath::remove_files() const {
 }
 
 void NbdkitDiskPath::connect_control() {
-  const Deadline deadline = Deadline::of_host(kStartTimeout);
+  const Deadline deadline = Deadline::in_host_time(kStartTimeout);
   WaitHub hub;
   hub.wait(
       "its control socket", deadline,
-      [&]() -> Seen {
+      [&]() -> PredicateResult {
         {
           const std::lock_guard lock(mutex_);  // the monitor thread also polls process_ when nbdkit dies
           if (const auto status = process_->poll()) fail(ErrorKind::environment, "{}", status->text());
@@ -180,9 +182,9 @@ void NbdkitDiskPath::connect_control() {
 
 std::string NbdkitDiskPath::send_command(const std::string& command) {
   try {
-    return control_->send_command(command, Deadline::of_host(kControlTimeout));
+    return control_->send_command(command, Deadline::in_host_time(kControlTimeout));
   } catch (const Error& error) {
-    fail(ErrorKind::infra, "disk path of node {}: {}{}", options_.node, error.what(), last_message());
+    fail(ErrorKind::infra, "disk path of node {}: {}{}", options_.node, error.what(), last_nbdkit_message());
   }
 }
 
@@ -208,7 +210,7 @@ void NbdkitDiskPath::clear_rule(int number) {
   } catch (const Error&) {
     // nbdkit 1.32 may abort when it replies to a QEMU that has exited. Ignore the error in that case, because
     // the blocked requests are gone too.
-    if (!process_->wait(Deadline::of_host(1s))) throw;
+    if (!process_->wait(Deadline::in_host_time(1s))) throw;
   }
   rules_.erase(number);
 }
@@ -216,8 +218,8 @@ void NbdkitDiskPath::clear_rule(int number) {
 int NbdkitDiskPath::set(const DiskRule& rule, const std::string& range_name) {
   const std::lock_guard lock(mutex_);
   const int number = set_rule(rule);
-  rules_[number].fields = fields_of(rule, range_name, number);
-  event(event_type::kDiskFaultOn, rules_[number].fields);
+  rules_[number].fields = fault_event_fields(rule, range_name, number);
+  log_disk_event(event_type::kDiskFaultOn, rules_[number].fields);
   return number;
 }
 
@@ -227,29 +229,29 @@ void NbdkitDiskPath::clear(int number) {
   if (found == rules_.end()) return;
   nlohmann::json fields = found->second.fields;
   clear_rule(number);
-  event(event_type::kDiskFaultOff, std::move(fields));
+  log_disk_event(event_type::kDiskFaultOff, std::move(fields));
 }
 
-void NbdkitDiskPath::set_toggle(Toggle what, bool on, const DiskRule& rule, const EventType& event_on,
-                                const EventType& event_off) {
+void NbdkitDiskPath::set_on_off_fault(OnOffFault what, bool on, const DiskRule& rule,
+                                      const EventType& event_on, const EventType& event_off) {
   const std::lock_guard lock(mutex_);
-  const auto found = toggles_.find(what);
-  if (on == (found != toggles_.end())) return;
+  const auto found = on_off_fault_rules_.find(what);
+  if (on == (found != on_off_fault_rules_.end())) return;
   if (on) {
-    toggles_[what] = set_rule(rule);
+    on_off_fault_rules_[what] = set_rule(rule);
   } else {
     clear_rule(found->second);
-    toggles_.erase(found);
+    on_off_fault_rules_.erase(found);
   }
-  event(on ? event_on : event_off);
+  log_disk_event(on ? event_on : event_off);
 }
 
 void NbdkitDiskPath::hang() {
-  set_toggle(Toggle::hang, true, {}, event_type::kDiskHang, event_type::kDiskReleased);
+  set_on_off_fault(OnOffFault::hang, true, {}, event_type::kDiskHang, event_type::kDiskReleased);
 }
 
 void NbdkitDiskPath::release() {
-  set_toggle(Toggle::hang, false, {}, event_type::kDiskHang, event_type::kDiskReleased);
+  set_on_off_fault(OnOffFault::hang, false, {}, event_type::kDiskHang, event_type::kDiskReleased);
 }
 
 void NbdkitDiskPath::lose_writes() {
@@ -257,11 +259,11 @@ void NbdkitDiskPath::lose_writes() {
 }
 
 void NbdkitDiskPath::lose_writes(bool on) {
-  set_toggle(Toggle::lose_writes, on, {.action = DiskRule::Action::eio, .reads = false},
-             event_type::kLoseWritesOn, event_type::kLoseWritesOff);
+  set_on_off_fault(OnOffFault::lose_writes, on, {.action = DiskRule::Action::eio, .reads = false},
+                   event_type::kLoseWritesOn, event_type::kLoseWritesOff);
 }
 
-void NbdkitDiskPath::clear_all_except_toggles() {
+void NbdkitDiskPath::clear_custom_rules() {
   std::vector<int> numbers;
   {
     const std::lock_guard lock(mutex_);
@@ -271,31 +273,31 @@ void NbdkitDiskPath::clear_all_except_toggles() {
   for (const int number : numbers) clear(number);
 }
 
-void NbdkitDiskPath::lift(bool on) {
+void NbdkitDiskPath::bypass_holds(bool on) {
   const std::lock_guard lock(mutex_);
   for (const auto& [number, rule] : rules_)
-    if (row_of(rule.rule.action).effect == DiskAction::Effect::holds)
+    if (action_info(rule.rule.action).effect == DiskAction::Effect::holds)
       send_command(on ? fmt::format("clear {}", number)
                       : fmt::format("set {} {}", number, text_of(rule.rule)));
 }
 
 void NbdkitDiskPath::heal() {
-  end_faults(false);
+  clear_all_faults(false);
 }
 
-void NbdkitDiskPath::drop() {
-  end_faults(true);
+void NbdkitDiskPath::discard_all_writes() {
+  clear_all_faults(true);
 }
 
-void NbdkitDiskPath::end_faults(bool lose) {
+void NbdkitDiskPath::clear_all_faults(bool lose) {
   lose_writes(lose);
-  clear_all_except_toggles();
+  clear_custom_rules();
   release();
 }
 
 bool NbdkitDiskPath::hung() const {
   const std::lock_guard lock(mutex_);
-  return toggles_.count(Toggle::hang) > 0;
+  return on_off_fault_rules_.count(OnOffFault::hang) > 0;
 }
 
 bool NbdkitDiskPath::faulty() const {
@@ -310,16 +312,17 @@ void NbdkitDiskPath::log_if_queue_full(const DiskRule& rule) {
   const size_t at = state.find("most=");
   const auto max_held = at == std::string::npos ? 0 : std::strtoul(state.c_str() + at + 5, nullptr, 10);
   const bool for_all = rule.length == 0 && rule.reads && rule.writes;
-  if (!for_all && max_held >= kQemuRequests) event(event_type::kDiskPathFull, {{"held", max_held}});
+  if (!for_all && max_held >= kMaxQemuRequestsInFlight)
+    log_disk_event(event_type::kDiskRequestQueueFull, {{"held", max_held}});
 }
 
-void NbdkitDiskPath::event(const EventType& type, nlohmann::json fields) {
+void NbdkitDiskPath::log_disk_event(const EventType& type, nlohmann::json fields) {
   if (log_ == nullptr) return;
   fields["disk"] = fmt::format("shared{}", options_.disk);
   log_->add(options_.node, type, std::move(fields));
 }
 
-std::string NbdkitDiskPath::last_message() const {
+std::string NbdkitDiskPath::last_nbdkit_message() const {
   std::string text = read_file_or_empty(options_.messages);
   while (!text.empty() && text.back() == '\n') text.pop_back();
   const size_t start = text.rfind('\n') + 1;

@@ -21,10 +21,10 @@ namespace o2lab {
 
 /// Returns the path of the o2lab nbdkit filter, which is in the same directory as this program. Throws
 /// ErrorKind::environment if the filter is missing.
-fs::path filter_module();
+fs::path nbdkit_filter_path();
 /// Returns why the installed nbdkit cannot load the filter, with a remedy. Returns an empty string if the
 /// filter loads.
-std::string filter_problem();
+std::string filter_load_error();
 
 /// Client for the control socket of the filter in runner/nbdkit/ (filter.cc lists the commands). Not
 /// thread-safe.
@@ -87,38 +87,38 @@ class NbdkitDiskPath final : public DiskPath {
   void release() override;
   int set(const DiskRule& rule, const std::string& range_name) override;
   void clear(int number) override;
-  void lift(bool on) override;
+  void bypass_holds(bool on) override;
   void heal() override;
   void lose_writes() override;
-  void drop() override;
+  void discard_all_writes() override;
   bool hung() const override;
   bool faulty() const override;
 
  private:
   /// Faults that are either on or off, each a rule for the whole disk.
-  enum class Toggle { hang, lose_writes };
+  enum class OnOffFault { hang, lose_writes };
 
   fs::path control_socket() const { return socket_prefix_ + ".control"; }
-  std::vector<std::string> command() const;
-  void start();
-  void end(Duration grace);
-  void run_monitor(std::promise<void> started) noexcept;
+  std::vector<std::string> nbdkit_command_line() const;
+  void start_nbdkit();
+  void stop_nbdkit(Duration grace);
+  void start_and_monitor_nbdkit(std::promise<void> started) noexcept;
   void remove_files() const;
   void connect_control();
   /// Removes all faults. If `lose` is true, held and later writes are discarded.
-  void end_faults(bool lose);
+  void clear_all_faults(bool lose);
   void lose_writes(bool on);
-  void clear_all_except_toggles();
+  void clear_custom_rules();
   /// Sends a command to the nbdkit filter and returns the reply. Throws ErrorKind::infra on failure. This
   /// method and the methods below require mutex_ to be locked.
   std::string send_command(const std::string& command);
   int set_rule(const DiskRule& rule);
   void clear_rule(int number);
-  void set_toggle(Toggle what, bool on, const DiskRule& rule, const EventType& event_on,
-                  const EventType& event_off);
+  void set_on_off_fault(OnOffFault what, bool on, const DiskRule& rule, const EventType& event_on,
+                        const EventType& event_off);
   void log_if_queue_full(const DiskRule& rule);
-  void event(const EventType& type, nlohmann::json fields = nlohmann::json::object());
-  std::string last_message() const;
+  void log_disk_event(const EventType& type, nlohmann::json fields = nlohmann::json::object());
+  std::string last_nbdkit_message() const;
 
   struct Rule {
     DiskRule rule;
@@ -132,9 +132,9 @@ class NbdkitDiskPath final : public DiskPath {
   std::optional<Process> process_;
   std::optional<FilterControl> control_;
   StopFd stop_;
-  std::thread monitor_;  // the parent thread of nbdkit, which exits when this thread ends
+  std::thread monitor_thread_;  // the parent thread of nbdkit, which exits when this thread ends
   std::map<int, Rule> rules_;
-  std::map<Toggle, int> toggles_;  ///< the faults that are on, with their rule numbers
+  std::map<OnOffFault, int> on_off_fault_rules_;  ///< the faults that are on, with their rule numbers
 };
 
 }  // namespace o2lab

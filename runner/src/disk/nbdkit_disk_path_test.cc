@@ -106,7 +106,7 @@ TEST_F(TwoPaths, AFlushIsAnsweredByAHungPath) {
 TEST_F(TwoPaths, FailedWritesGiveEioLeaveTheFileAloneAndAreInTheLog) {
   const int failing = one_->set(kWritesFail, "all");
   for (const char* command : {"write -P 7 1M 512", "write -z 1M 64k", "discard 1M 64k"}) {
-    const RunOutput out = io(*one_, {command});
+    const ProgramResult out = io(*one_, {command});
     EXPECT_FALSE(out.status.ok()) << command;
     EXPECT_THAT(out.out, HasSubstr("Input/output error")) << command;
   }
@@ -148,7 +148,7 @@ TEST_F(TwoPaths, AHeldWriteIsLostThoughThePathIsHealedAtOnce) {
     one_->hang();
     Process behind = io_in_background(*one_, {"write -P 7 1M 512"});
     wait_for_writes(*one_, static_cast<size_t>(round));
-    one_->drop();
+    one_->discard_all_writes();
     one_->heal();
     EXPECT_TRUE(behind.wait(Deadline::in(kIoTimeout)));
     EXPECT_EQ(writes(*one_).back().error, "EIO") << round;
@@ -166,7 +166,7 @@ TEST_F(TwoPaths, AHeldWriteOfADeadClientArrivesLateAndTheLogSaysSo) {
   WaitHub().wait(
       "the write", Deadline::in(kIoTimeout),
       [&] {
-        return Seen{writes(*one_)[0].done(), "unfinished"};
+        return PredicateResult{writes(*one_)[0].done(), "unfinished"};
       },
       5ms);
   EXPECT_EQ(byte_at(1 << 20), 7);
@@ -202,13 +202,13 @@ TEST_F(TwoPaths, AKilledNbdkitIsNoticed) {
   WaitHub().wait(
       "its end", Deadline::in(kIoTimeout),
       [&] {
-        return Seen{!one_->alive(), "alive"};
+        return PredicateResult{!one_->alive(), "alive"};
       },
       5ms);
   WaitHub().wait(
       "the event", Deadline::in(kIoTimeout),
       [&] {
-        return Seen{!events().empty(), "none"};
+        return PredicateResult{!events().empty(), "none"};
       },
       5ms);
   EXPECT_THAT(events(), ElementsAre("1 disk disk_path_died shared0"));

@@ -18,7 +18,7 @@ namespace o2lab {
 
 namespace {
 
-constexpr uint64_t kSector = 512;
+constexpr uint64_t kDiskSectorBytes = 512;
 constexpr uint64_t kMinFreeBytes = 64 << 20;
 
 void check_free_space(const fs::path& file, uint64_t bytes) {
@@ -45,7 +45,7 @@ void copy_range(int from, int to, off_t offset, off_t end) {
   }
 }
 
-void copy_data(int from, int to, off_t size) {
+void copy_sparse_file(int from, int to, off_t size) {
   if (::ioctl(to, FICLONE, from) == 0) return;
   if (::ftruncate(to, size) != 0) fail_errno("ftruncate");
   for (off_t at = 0; at < size;) {
@@ -62,8 +62,9 @@ void copy_data(int from, int to, off_t size) {
 }  // namespace
 
 SharedDisk::SharedDisk(const fs::path& file, uint64_t bytes) : path_(file), size_(bytes) {
-  if (bytes == 0 || bytes % kSector != 0 || bytes > INT64_MAX)
-    fail(ErrorKind::input, "shared disk of {} bytes: must be a positive multiple of {}", bytes, kSector);
+  if (bytes == 0 || bytes % kDiskSectorBytes != 0 || bytes > INT64_MAX)
+    fail(ErrorKind::input, "shared disk of {} bytes: must be a positive multiple of {}", bytes,
+         kDiskSectorBytes);
   check_free_space(file, bytes);
   ::unlink(WriteCache::undo_file(file).c_str());
   fd_ = UniqueFd(::open(file.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
@@ -78,7 +79,7 @@ SharedDisk::SharedDisk(const fs::path& file, uint64_t bytes) : path_(file), size
 
 SharedDisk::~SharedDisk() {
   ::unlink(WriteCache::undo_file(path_).c_str());
-  if (!keep_) ::unlink(path_.c_str());
+  if (!keep_file_) ::unlink(path_.c_str());
 }
 
 std::vector<std::byte> SharedDisk::read(uint64_t offset, size_t length) const {
@@ -104,7 +105,7 @@ void SharedDisk::fill_from(const fs::path& image) {
     fail(ErrorKind::infra, "the disk image {} must have {} bytes, the size of the shared disk {}",
          image.native(), size_, path_.native());
   try {
-    copy_data(from.get(), fd_.get(), static_cast<off_t>(size_));
+    copy_sparse_file(from.get(), fd_.get(), static_cast<off_t>(size_));
   } catch (const Error& error) {
     fail(ErrorKind::infra, "copy {} to {}: {}", image.native(), path_.native(), error.what());
   }

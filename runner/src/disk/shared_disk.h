@@ -29,7 +29,7 @@ class SharedDisk {
   const fs::path& path() const { return path_; }
   uint64_t size() const { return size_; }
   /// Keeps the file when the object is destroyed.
-  void keep() { keep_ = true; }
+  void keep() { keep_file_ = true; }
 
   /// Reads the current content of the disk, as the nodes would see it through the host's page cache. A sector
   /// that a node is writing may be half old and half new, because the page cache does not update sectors
@@ -45,7 +45,7 @@ class SharedDisk {
   fs::path path_;
   uint64_t size_;
   UniqueFd fd_;
-  bool keep_ = false;
+  bool keep_file_ = false;
 };
 
 }  // namespace o2lab

@@ -21,14 +21,15 @@ namespace o2lab {
 namespace {
 
 constexpr uint64_t kSectorSize = 512;
-constexpr uint64_t kHeaderSize = 4096;       ///< offset of the first entry in the undo file, after the State
-constexpr uint64_t kMaxEntryData = 1 << 20;  ///< maximum bytes of old data in one undo record
+constexpr uint64_t kUndoFileHeaderBytes =
+    4096;  ///< offset of the first entry in the undo file, after the State
+constexpr uint64_t kMaxUndoEntryBytes = 1 << 20;  ///< maximum bytes of old data in one undo record
 /// Maximum total size of the undo records. Beyond this size the simulated cache counts as flushed, like the
 /// full cache of a real disk.
 constexpr uint64_t kMaxUndoBytes = 256 << 20;
 
-off_t file_offset(uint64_t position) {
-  return static_cast<off_t>(kHeaderSize + position);
+off_t undo_file_offset(uint64_t position) {
+  return static_cast<off_t>(kUndoFileHeaderBytes + position);
 }
 
 /// Reads exactly `length` bytes. Bytes past EOF read as zeros.
@@ -65,9 +66,9 @@ bool all_zero(const char* bytes, uint64_t length) {
 }
 
 /// Random numbers that are the same for a seed with every standard library, unlike std's distributions.
-class Chance {
+class SeededBernoulli {
  public:
-  explicit Chance(uint64_t seed) : engine_(seed) {}
+  explicit SeededBernoulli(uint64_t seed) : engine_(seed) {}
   bool operator()(double probability) {
     return static_cast<double>(engine_() >> 11U) * 0x1p-53 < probability;
   }
@@ -95,7 +96,7 @@ struct WriteCache::Entry {
 };
 
 void WriteCache::Unmap::operator()(State* state) const {
-  ::munmap(state, kHeaderSize);
+  ::munmap(state, kUndoFileHeaderBytes);
 }
 
 WriteCache::Lock::Lock(WriteCache& cache) : threads_(cache.mutex_), cache_(cache) {
@@ -109,7 +110,7 @@ WriteCache::Lock::~Lock() {
   ::flock(cache_.undo_.get(), LOCK_UN);
 }
 
-WriteCache::WriteCache(const fs::path& disk) : file_(disk), buffer_(kMaxEntryData) {
+WriteCache::WriteCache(const fs::path& disk) : file_(disk), buffer_(kMaxUndoEntryBytes) {
   disk_ = UniqueFd(::open(disk.c_str(), O_RDWR | O_CLOEXEC));
   if (!disk_) fail_errno("open " + disk.native());
   const std::string name = undo_file(disk).native();
@@ -117,13 +118,14 @@ WriteCache::WriteCache(const fs::path& disk) : file_(disk), buffer_(kMaxEntryDat
   if (!undo_) fail_errno("open " + name);
   const Lock lock(*this);
   struct stat status {};
-  constexpr std::array<char, kHeaderSize> kZeros{};
+  constexpr std::array<char, kUndoFileHeaderBytes> kZeros{};
   // Write the header instead of extending the file: access to a mapped hole raises SIGBUS if the host's disk
   // is full.
-  if (::fstat(undo_.get(), &status) != 0 || (status.st_size < static_cast<off_t>(kHeaderSize) &&
-                                             !write_at(undo_.get(), kZeros.data(), kHeaderSize, 0)))
+  if (::fstat(undo_.get(), &status) != 0 || (status.st_size < static_cast<off_t>(kUndoFileHeaderBytes) &&
+                                             !write_at(undo_.get(), kZeros.data(), kUndoFileHeaderBytes, 0)))
     fail_errno("write " + name);
-  void* const mapped = ::mmap(nullptr, kHeaderSize, PROT_READ | PROT_WRITE, MAP_SHARED, undo_.get(), 0);
+  void* const mapped =
+      ::mmap(nullptr, kUndoFileHeaderBytes, PROT_READ | PROT_WRITE, MAP_SHARED, undo_.get(), 0);
   if (mapped == MAP_FAILED) fail_errno("map " + name);
   state_.reset(static_cast<State*>(mapped));
 }
@@ -141,12 +143,12 @@ void WriteCache::save_old_data(Range range, bool durable) {
   uint64_t at = state_->end;
   if (at - state_->begin > kMaxUndoBytes) {
     state_->begin = at;
-    if (::ftruncate(undo_.get(), file_offset(0)) != 0) fail_errno("truncate the undo file");
+    if (::ftruncate(undo_.get(), undo_file_offset(0)) != 0) fail_errno("truncate the undo file");
   }
   if (!write_undo_entries(at, range, durable)) {
     // Let the write proceed. The missing undo data matters only if power is lost before the next flush.
     state_->error = errno;
-    if (::ftruncate(undo_.get(), file_offset(at)) != 0) fail_errno("truncate the undo file");
+    if (::ftruncate(undo_.get(), undo_file_offset(at)) != 0) fail_errno("truncate the undo file");
     at += Entry{}.size();
   }
   state_->end = at;
@@ -161,7 +163,7 @@ bool WriteCache::write_undo_entries(uint64_t& at, Range range, bool durable) {
       if (data < 0 && errno != ENXIO) return false;
       const uint64_t hole = data < 0 ? range.length : static_cast<uint64_t>(data) - range.offset;
       entry.kind = Entry::Kind::zeros;
-      entry.length = std::min(range.length, hole > 0 ? hole : kMaxEntryData);
+      entry.length = std::min(range.length, hole > 0 ? hole : kMaxUndoEntryBytes);
       if (hole == 0) {
         if (!read_at(disk_.get(), buffer_.data(), entry.length, static_cast<off_t>(range.offset)))
           return false;
@@ -169,7 +171,7 @@ bool WriteCache::write_undo_entries(uint64_t& at, Range range, bool durable) {
       }
     }
     const std::array<iovec, 2> parts{{{&entry, sizeof entry}, {buffer_.data(), entry.size() - sizeof entry}}};
-    const ssize_t n = ::pwritev(undo_.get(), parts.data(), parts.size(), file_offset(at));
+    const ssize_t n = ::pwritev(undo_.get(), parts.data(), parts.size(), undo_file_offset(at));
     if (n != static_cast<ssize_t>(entry.size())) {
       if (n >= 0) errno = ENOSPC;
       return false;
@@ -181,19 +183,20 @@ bool WriteCache::write_undo_entries(uint64_t& at, Range range, bool durable) {
   return true;
 }
 
-void WriteCache::flushed(uint64_t covered) {
+void WriteCache::record_flush(uint64_t covered) {
   if (state_->begin >= covered) return;
   const Lock lock(*this);
   state_->begin = std::max(state_->begin.load(), covered);
-  if (state_->begin == state_->end && ::ftruncate(undo_.get(), file_offset(0)) != 0)
+  if (state_->begin == state_->end && ::ftruncate(undo_.get(), undo_file_offset(0)) != 0)
     fail_errno("truncate the undo file");
 }
 
-std::vector<std::pair<uint64_t, WriteCache::Entry>> WriteCache::entries() const {
+std::vector<std::pair<uint64_t, WriteCache::Entry>> WriteCache::read_undo_entries() const {
   std::vector<std::pair<uint64_t, Entry>> out;
   for (uint64_t at = state_->begin; at < state_->end; at += out.back().second.size()) {
     std::array<char, sizeof(Entry)> bytes{};
-    if (!read_at(undo_.get(), bytes.data(), bytes.size(), file_offset(at))) fail_errno("read the undo file");
+    if (!read_at(undo_.get(), bytes.data(), bytes.size(), undo_file_offset(at)))
+      fail_errno("read the undo file");
     Entry entry;
     std::memcpy(&entry, bytes.data(), bytes.size());
     if (entry.kind == Entry::Kind::unknown)
@@ -206,7 +209,7 @@ std::vector<std::pair<uint64_t, WriteCache::Entry>> WriteCache::entries() const 
   return out;
 }
 
-void WriteCache::restore(Range range, uint64_t at, const Entry& entry) {
+void WriteCache::restore_old_data(Range range, uint64_t at, const Entry& entry) {
   const bool zeros = entry.kind == Entry::Kind::zeros;
   const auto fallocate_mode = FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE;
   if (zeros && ::fallocate(disk_.get(), fallocate_mode, static_cast<off_t>(range.offset),
@@ -214,26 +217,26 @@ void WriteCache::restore(Range range, uint64_t at, const Entry& entry) {
     return;
   const uint64_t skipped = range.offset - entry.offset;
   for (uint64_t done = 0; done < range.length;) {
-    const uint64_t size = std::min(range.length - done, kMaxEntryData);
+    const uint64_t size = std::min(range.length - done, kMaxUndoEntryBytes);
     if (zeros) std::fill_n(buffer_.begin(), size, '\0');
     if ((!zeros &&
-         !read_at(undo_.get(), buffer_.data(), size, file_offset(at + sizeof entry + skipped + done))) ||
+         !read_at(undo_.get(), buffer_.data(), size, undo_file_offset(at + sizeof entry + skipped + done))) ||
         !write_at(disk_.get(), buffer_.data(), size, static_cast<off_t>(range.offset + done)))
       fail_errno("restore the old data at offset " + std::to_string(range.offset) + " of " + file_.native());
     done += size;
   }
 }
 
-WriteCache::Loss WriteCache::lose(double probability, uint64_t seed) {
+WriteCache::Loss WriteCache::simulate_power_loss(double probability, uint64_t seed) {
   constexpr double kTornProbability = 0.25;
   const Lock lock(*this);
   Loss loss;
-  Chance chance(seed);
+  SeededBernoulli chance(seed);
   std::vector<bool> settled;  // by sector: the current content is final
   bool lost = false;
   bool torn = false;
   uint64_t write = UINT64_MAX;
-  const std::vector<std::pair<uint64_t, Entry>> all = entries();
+  const std::vector<std::pair<uint64_t, Entry>> all = read_undo_entries();
   // Undo the writes from newest to oldest. A sector ends up with the data of its newest surviving write.
   for (auto one = all.rbegin(); one != all.rend(); ++one) {
     const auto& [at, entry] = *one;
@@ -253,17 +256,17 @@ WriteCache::Loss WriteCache::lose(double probability, uint64_t seed) {
                          !(torn ? chance(probability) : lost);
       if (keeps) {
         settled[from / kSectorSize] = true;
-        if (to_restore.length > 0) restore(to_restore, at, entry);
+        if (to_restore.length > 0) restore_old_data(to_restore, at, entry);
         to_restore = {to, 0};
       } else {
         to_restore.length += to - from;
       }
       from = to;
     }
-    if (to_restore.length > 0) restore(to_restore, at, entry);
+    if (to_restore.length > 0) restore_old_data(to_restore, at, entry);
   }
   state_->begin = state_->end.load();
-  if (::ftruncate(undo_.get(), file_offset(0)) != 0) fail_errno("truncate the undo file");
+  if (::ftruncate(undo_.get(), undo_file_offset(0)) != 0) fail_errno("truncate the undo file");
   return loss;
 }
 

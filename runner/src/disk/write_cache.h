@@ -41,18 +41,18 @@ class WriteCache {
 
   /// Returns the position in the undo file after the last completed write. A flush that starts now covers all
   /// writes before this position.
-  uint64_t written() const { return state_->written; }
-  // ALIAS uint64_t written() const { return completed_write_position(); }  ///< earlier name
+  uint64_t completed_write_position() const { return state_->written; }
+  uint64_t written() const { return completed_write_position(); }  ///< earlier name
   /// Records a completed flush. `covered` is the value of completed_write_position() at the start of the
   /// flush.
-  void flushed(uint64_t covered);
-  // ALIAS void flushed(uint64_t covered) { record_flush(covered); }  ///< earlier name
+  void record_flush(uint64_t covered);
+  void flushed(uint64_t covered) { record_flush(covered); }  ///< earlier name
 
   /// Simulates a power loss: each unflushed write is lost with the given probability. Unless the probability
   /// is 0 or 1, some writes are torn. No node may use the disk meanwhile. Throws ErrorKind::environment if
   /// the host had no space to save the old data.
-  Loss lose(double probability, uint64_t seed);
-  // ALIAS Loss lose(double p, uint64_t seed) { return simulate_power_loss(p, seed); }  ///< earlier name
+  Loss simulate_power_loss(double probability, uint64_t seed);
+  Loss lose(double p, uint64_t seed) { return simulate_power_loss(p, seed); }  ///< earlier name
 
  private:
   /// The header of the undo file, which every process maps. Positions count from the first entry and only
@@ -85,8 +85,8 @@ class WriteCache {
 
   void save_old_data(Range range, bool durable);
   bool write_undo_entries(uint64_t& at, Range range, bool durable);
-  std::vector<std::pair<uint64_t, Entry>> entries() const;
-  void restore(Range range, uint64_t at, const Entry& entry);
+  std::vector<std::pair<uint64_t, Entry>> read_undo_entries() const;
+  void restore_old_data(Range range, uint64_t at, const Entry& entry);
 
   const fs::path file_;
   UniqueFd disk_, undo_;

@@ -38,7 +38,7 @@ class Cache : public testing::Test {
   void write(uint64_t offset, uint64_t length, char what, bool durable = false) {
     write(cache_, disk_, offset, length, what, durable);
   }
-  void flush() { cache_.flushed(cache_.written()); }
+  void flush() { cache_.record_flush(cache_.completed_write_position()); }
   std::string at(uint64_t offset, size_t length = 1) const {
     const std::vector<std::byte> bytes = disk_.read(offset, length);
     return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
@@ -55,20 +55,20 @@ TEST_F(Cache, LosesUnflushedWrites) {
   write(512, 512, 'b');
   write(512, 1024, 'c');
   write(32 * kMiB, 3 * kMiB, 'd');
-  const WriteCache::Loss loss = cache_.lose(1, 0);
+  const WriteCache::Loss loss = cache_.simulate_power_loss(1, 0);
   EXPECT_EQ(loss.writes, 3U);
   EXPECT_EQ(loss.lost, 3U);
   EXPECT_EQ(at(0, 4096), std::string(4096, 'a'));
   EXPECT_EQ(at(32 * kMiB, 3 * kMiB), std::string(3 * kMiB, '\0'));
-  EXPECT_EQ(cache_.lose(1, 0).writes, 0U) << "a power loss empties the cache";
+  EXPECT_EQ(cache_.simulate_power_loss(1, 0).writes, 0U) << "a power loss empties the cache";
 }
 
 TEST_F(Cache, AWriteThatEndsDuringAFlushIsNotCovered) {
   write(0, 512, 'a');
-  const uint64_t flush_began = cache_.written();
+  const uint64_t flush_began = cache_.completed_write_position();
   write(0, 512, 'b');
-  cache_.flushed(flush_began);
-  cache_.lose(1, 0);
+  cache_.record_flush(flush_began);
+  cache_.simulate_power_loss(1, 0);
   EXPECT_EQ(at(0), "a");
 }
 
@@ -76,7 +76,7 @@ TEST_F(Cache, KeepsADurableWriteAndLosesTheRest) {
   write(0, 1024, 'a');
   write(512, 512, 'b', true);
   write(512, 1024, 'c');
-  cache_.lose(1, 0);
+  cache_.simulate_power_loss(1, 0);
   EXPECT_EQ(at(0), std::string(1, '\0'));
   EXPECT_EQ(at(512), "b");
   EXPECT_EQ(at(1024), std::string(1, '\0'));
@@ -87,7 +87,7 @@ TEST_F(Cache, LosesARandomSubsetOfTheWrites) {
   for (uint64_t seed = 0; seed < 40; ++seed) {
     for (const char what : {'a', 'b', 'c'}) write(0, 512, what);
     write(4096, 4096, 'd');
-    const WriteCache::Loss loss = cache_.lose(0.5, seed);
+    const WriteCache::Loss loss = cache_.simulate_power_loss(0.5, seed);
     EXPECT_EQ(loss.writes, 4U);
     std::string found = at(0) == std::string(1, '\0') ? "-" : at(0);
     const std::string large = at(4096, 4096);
@@ -110,7 +110,7 @@ TEST_F(Cache, LosesARandomSubsetOfTheWrites) {
 TEST_F(Cache, SameSeedLosesTheSameWrites) {
   const auto after = [&](uint64_t seed) {
     for (uint64_t i = 0; i < 64; ++i) write(i * 4096, 4096, 'x');
-    cache_.lose(0.5, seed);
+    cache_.simulate_power_loss(0.5, seed);
     std::string out = at(0, 64 * 4096);
     write_raw(disk_, 0, 64 * 4096, '\0');
     return out;
@@ -157,7 +157,7 @@ TEST_F(Cache, FullHostDiskAllowsWritesButFailsThePowerLoss) {
   }
   write(0, 512, 'e');
   try {
-    cache_.lose(1, 0);
+    cache_.simulate_power_loss(1, 0);
     FAIL() << "lose() succeeded without the undo data";
   } catch (const Error& error) {
     EXPECT_EQ(error.kind(), ErrorKind::environment);
@@ -167,7 +167,7 @@ TEST_F(Cache, FullHostDiskAllowsWritesButFailsThePowerLoss) {
   EXPECT_EQ(at(0, 513), std::string(512, 'e') + "d") << "the failed lose() changed the disk";
   flush();
   write(0, 512, 'f');
-  EXPECT_EQ(cache_.lose(1, 0).lost, 1U) << "after a flush the missing undo data is not needed";
+  EXPECT_EQ(cache_.simulate_power_loss(1, 0).lost, 1U) << "after a flush the missing undo data is not needed";
   EXPECT_EQ(at(0), "e");
 }
 
@@ -190,7 +190,7 @@ class SharedCache : public DiskPathTest {
   }
   WriteCache::Loss lose() {
     end_paths();
-    return WriteCache(disk_->path()).lose(1, 0);
+    return WriteCache(disk_->path()).simulate_power_loss(1, 0);
   }
   int byte_at(uint64_t offset) const { return std::to_integer<int>(disk_->read(offset, 1)[0]); }
 

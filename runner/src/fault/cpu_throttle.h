@@ -24,13 +24,13 @@ class CpuThrottle {
   CpuThrottle& operator=(const CpuThrottle&) = delete;
 
  private:
-  void run(int percent) const;
+  void throttle_loop(int percent) const;
   /// Sleeps for `duration`. Returns false early if the throttling is stopped or the throttled process has
   /// exited.
   bool sleep_for(Duration duration) const;
   void signal(int number) const;
 
-  UniqueFd process_;  ///< a pidfd, so that signals never hit a new process with the same PID
+  UniqueFd pidfd_;  ///< a pidfd, so that signals never hit a new process with the same PID
   StopFd stop_;
   std::thread thread_;
 };

@@ -23,7 +23,7 @@ void wait_state(pid_t pid, bool stopped) {
   WaitHub().wait(
       stopped ? "a stop" : "a run", Deadline::in(30s),
       [&] {
-        return Seen{(state_of(pid) == 'T') == stopped, std::string(1, state_of(pid))};
+        return PredicateResult{(state_of(pid) == 'T') == stopped, std::string(1, state_of(pid))};
       },
       1ms);
 }

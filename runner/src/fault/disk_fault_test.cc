@@ -27,8 +27,8 @@ TEST(DiskFault, ChainedMethodsBuildTheMatchingRule) {
 
 TEST(DiskFault, EveryActionHasACommandAndAParsableRule) {
   for (const DiskAction& row : kDiskActions) {
-    const FaultRequest request{.what = row.command, .nodes = {1}, .by = 1s, .rate = 512};
-    EXPECT_EQ(check(request).hits, FaultKind::Hits::disk);
+    const FaultRequest request{.name = row.command, .nodes = {1}, .by = 1s, .rate = 512};
+    EXPECT_EQ(validate_fault_request(request).target, FaultKind::Target::disk);
     EXPECT_EQ(parse_disk_rule(text(disk_fault_of(request))).action, row.action) << row.name;
   }
 }

@@ -12,9 +12,9 @@
 
 namespace o2lab {
 
-using Target = FaultKind::Hits;
+using Target = FaultKind::Target;
 
-static std::vector<FaultKind> all_kinds() {
+static std::vector<FaultKind> build_fault_kind_table() {
   std::vector<FaultKind> kinds{
       {"kill", Target::node, "cut the power", "", false},
       {"power-on", Target::node,
@@ -52,7 +52,7 @@ static std::vector<FaultKind> all_kinds() {
 }
 
 const std::vector<FaultKind>& fault_kinds() {
-  static const std::vector<FaultKind> kinds = all_kinds();
+  static const std::vector<FaultKind> kinds = build_fault_kind_table();
   return kinds;
 }
 
@@ -65,81 +65,81 @@ bool has_option(const FaultRequest& request, const std::string& option) {
          (option == "--audit" && !request.audit.empty());
 }
 
-void check_range(const FaultRequest& request, double min, double max) {
+void check_percent_in_range(const FaultRequest& request, double min, double max) {
   if (!(*request.percent >= min && *request.percent <= max))  // so that NaN is refused, too
-    fail(ErrorKind::input, "fault {}: --percent {} is out of range: use {} to {}", request.what,
+    fail(ErrorKind::input, "fault {}: --percent {} is out of range: use {} to {}", request.name,
          *request.percent, min, max);
 }
 
 }  // namespace
 
-const FaultKind& check(const FaultRequest& request) {
+const FaultKind& validate_fault_request(const FaultRequest& request) {
   const auto& kinds = fault_kinds();
   const auto kind = std::find_if(kinds.begin(), kinds.end(),
-                                 [&](const FaultKind& one) { return one.name == request.what; });
+                                 [&](const FaultKind& one) { return one.name == request.name; });
   if (kind == kinds.end()) {
     std::vector<std::string> names;
     for (const FaultKind& one : kinds) names.emplace_back(one.name);
-    const std::string nearest = nearest_name(request.what, names);
-    fail(ErrorKind::input, "fault {}: unknown fault{}: use one of {}", request.what,
+    const std::string nearest = nearest_name(request.name, names);
+    fail(ErrorKind::input, "fault {}: unknown fault{}: use one of {}", request.name,
          nearest.empty() ? "" : " (" + nearest + "?)", fmt::join(names, ", "));
   }
-  if (kind->hits == Target::all && !request.nodes.empty())
-    fail(ErrorKind::input, "fault {}: this fault applies to all nodes: do not name a node", request.what);
-  if (kind->hits != Target::all && request.nodes.empty())
-    fail(ErrorKind::input, "fault {}: name a node, for example node2", request.what);
-  if (*kind->needs != '\0' && !has_option(request, kind->needs))
-    fail(ErrorKind::input, "fault {}: needs {}: {}", request.what, kind->needs, kind->does);
-  if (request.lasts && !kind->lasts)
-    fail(ErrorKind::input, "fault {}: --for has no effect, because this fault has no duration", request.what);
-  if (kind->hits != Target::disk &&
+  if (kind->target == Target::all && !request.nodes.empty())
+    fail(ErrorKind::input, "fault {}: this fault applies to all nodes: do not name a node", request.name);
+  if (kind->target != Target::all && request.nodes.empty())
+    fail(ErrorKind::input, "fault {}: name a node, for example node2", request.name);
+  if (*kind->required_option != '\0' && !has_option(request, kind->required_option))
+    fail(ErrorKind::input, "fault {}: needs {}: {}", request.name, kind->required_option, kind->description);
+  if (request.duration && !kind->has_duration)
+    fail(ErrorKind::input, "fault {}: --for has no effect, because this fault has no duration", request.name);
+  if (kind->target != Target::disk &&
       (request.reads || request.writes || request.heartbeat || request.data || request.volume != 0))
     fail(ErrorKind::input,
          "fault {}: --reads, --writes, --heartbeat, --data and --volume apply only to disk faults",
-         request.what);
-  if (kind->hits != Target::link && request.one_way)
-    fail(ErrorKind::input, "fault {}: --one-way applies only to network link faults", request.what);
-  if (request.no_mount && request.what != "power-on" && request.what != "reset")
+         request.name);
+  if (kind->target != Target::link && request.one_way)
+    fail(ErrorKind::input, "fault {}: --one-way applies only to network link faults", request.name);
+  if (request.no_mount && request.name != "power-on" && request.name != "reset")
     fail(ErrorKind::input, "fault {}: --no-mount applies only to the faults power-on and reset",
-         request.what);
-  if (request.one_of && request.what != "expect-death")
-    fail(ErrorKind::input, "fault {}: --one-of applies only to `o2lab fault expect-death`", request.what);
-  if (!request.audit.empty() && request.what != "expect-audit")
-    fail(ErrorKind::input, "fault {}: --audit applies only to `o2lab fault expect-audit`", request.what);
-  if (!request.text.empty() && request.what != "expect-report" && request.what != "expect-audit")
+         request.name);
+  if (request.one_of && request.name != "expect-death")
+    fail(ErrorKind::input, "fault {}: --one-of applies only to `o2lab fault expect-death`", request.name);
+  if (!request.audit.empty() && request.name != "expect-audit")
+    fail(ErrorKind::input, "fault {}: --audit applies only to `o2lab fault expect-audit`", request.name);
+  if (!request.text.empty() && request.name != "expect-report" && request.name != "expect-audit")
     fail(ErrorKind::input,
          "fault {}: --text applies only to `o2lab fault expect-report` and `o2lab fault expect-audit`",
-         request.what);
+         request.name);
   if (request.audit == "no_hidden_kernel_report" && request.text.empty())
     fail(
         ErrorKind::input,
         "fault {}: the audit no_hidden_kernel_report needs a text (--text), because otherwise any kernel crash would count as expected",
-        request.what);
+        request.name);
   if (request.heartbeat && request.data)
-    fail(ErrorKind::input, "fault {}: use either --heartbeat or --data, not both", request.what);
-  if (request.what == "cpu") check_range(request, 1, 99);
-  if (request.what == "drop" || (request.what == "power-cut" && request.percent))
-    check_range(request, 0, 100);
-  if (request.what == "clock-drift") check_range(request, -10, 10);
-  if ((request.what == "cpu" || request.what == "clock-drift") &&
+    fail(ErrorKind::input, "fault {}: use either --heartbeat or --data, not both", request.name);
+  if (request.name == "cpu") check_percent_in_range(request, 1, 99);
+  if (request.name == "drop" || (request.name == "power-cut" && request.percent))
+    check_percent_in_range(request, 0, 100);
+  if (request.name == "clock-drift") check_percent_in_range(request, -10, 10);
+  if ((request.name == "cpu" || request.name == "clock-drift") &&
       *request.percent != std::trunc(*request.percent))
-    fail(ErrorKind::input, "fault {}: --percent {}: use a whole number", request.what, *request.percent);
-  if (request.what == "clock" && *request.by % 1s != Duration::zero())
+    fail(ErrorKind::input, "fault {}: --percent {}: use a whole number", request.name, *request.percent);
+  if (request.name == "clock" && *request.by % 1s != Duration::zero())
     fail(ErrorKind::input, "fault clock: --by {}: use whole seconds", human(*request.by));
-  if (request.rate == 0U) fail(ErrorKind::input, "fault {}: --rate 0: use disk-hang", request.what);
-  if (request.what != "clock" && request.by && *request.by <= Duration::zero())
-    fail(ErrorKind::input, "fault {}: --by must be greater than zero", request.what);
+  if (request.rate == 0U) fail(ErrorKind::input, "fault {}: --rate 0: use disk-hang", request.name);
+  if (request.name != "clock" && request.by && *request.by <= Duration::zero())
+    fail(ErrorKind::input, "fault {}: --by must be greater than zero", request.name);
   if (request.jitter && (!request.by || *request.jitter > *request.by))
-    fail(ErrorKind::input, "fault {}: --jitter must not exceed --by", request.what);
+    fail(ErrorKind::input, "fault {}: --jitter must not exceed --by", request.name);
   return *kind;
 }
 
 LinkPolicy link_policy_of(const FaultRequest& request) {
   LinkPolicy out;
-  out.drop = request.what == "cut";
-  out.reset = request.what == "reset-connections";
-  if (request.what == "drop") out.loss = *request.percent / 100;
-  if (request.what == "delay") {
+  out.drop = request.name == "cut";
+  out.reset = request.name == "reset-connections";
+  if (request.name == "drop") out.loss = *request.percent / 100;
+  if (request.name == "delay") {
     out.delay = *request.by;
     out.jitter = request.jitter.value_or(Duration::zero());
   }
@@ -149,12 +149,13 @@ LinkPolicy link_policy_of(const FaultRequest& request) {
 DiskFault disk_fault_of(const FaultRequest& request) {
   DiskFault out;
   for (const DiskAction& row : kDiskActions)
-    if (request.what == row.command) out.rule.action = row.action;
-  if (row_of(out.rule.action).values == DiskAction::Values::delay) {
+    if (request.name == row.command) out.rule.action = row.action;
+  if (action_info(out.rule.action).values == DiskAction::Values::delay) {
     out.rule.delay = *request.by;
     out.rule.jitter = request.jitter.value_or(Duration::zero());
   }
-  if (row_of(out.rule.action).values == DiskAction::Values::rate) out.rule.bytes_per_second = *request.rate;
+  if (action_info(out.rule.action).values == DiskAction::Values::rate)
+    out.rule.bytes_per_second = *request.rate;
   if (request.reads && !request.writes) out = out.reads();
   if (request.writes && !request.reads) out = out.writes();
   if (request.heartbeat) out = out.to_heartbeat();
@@ -163,7 +164,7 @@ DiskFault disk_fault_of(const FaultRequest& request) {
 }
 
 std::string text_of(const FaultRequest& request) {
-  std::string out = request.what;
+  std::string out = request.name;
   for (const int node : request.nodes) out += fmt::format(" node{}", node);
   if (request.one_of) out += ", one of them";
   if (!request.audit.empty()) out += " " + request.audit;
@@ -186,10 +187,10 @@ void to_json(nlohmann::json& out, const FaultRequest& r) {
   const auto ns = [](const std::optional<Duration>& d) {
     return d ? nlohmann::json(d->count()) : nlohmann::json();
   };
-  out = {{"what", r.what},     {"nodes", r.nodes},          {"one_way", r.one_way},
+  out = {{"what", r.name},     {"nodes", r.nodes},          {"one_way", r.one_way},
          {"by_ns", ns(r.by)},  {"jitter_ns", ns(r.jitter)}, {"reads", r.reads},
          {"writes", r.writes}, {"heartbeat", r.heartbeat},  {"data", r.data},
-         {"volume", r.volume}, {"for_ns", ns(r.lasts)},     {"cause", r.cause}};
+         {"volume", r.volume}, {"for_ns", ns(r.duration)},  {"cause", r.cause}};
   if (r.no_mount) out["no_mount"] = true;
   if (r.one_of) out["one_of"] = true;
   if (!r.audit.empty()) out["audit"] = r.audit;
@@ -205,7 +206,7 @@ void from_json(const nlohmann::json& in, FaultRequest& r) {
     if (at == in.end() || at->is_null()) return {};
     return Duration(at->get<int64_t>());
   };
-  r.what = in.at("what");
+  r.name = in.at("what");
   r.nodes = in.at("nodes").get<std::vector<int>>();
   r.one_way = in.value("one_way", false);
   r.by = duration("by_ns");
@@ -215,7 +216,7 @@ void from_json(const nlohmann::json& in, FaultRequest& r) {
   r.heartbeat = in.value("heartbeat", false);
   r.data = in.value("data", false);
   r.volume = in.value("volume", 0);
-  r.lasts = duration("for_ns");
+  r.duration = duration("for_ns");
   r.no_mount = in.value("no_mount", false);
   r.cause = in.value("cause", "");
   r.one_of = in.value("one_of", false);

@@ -15,7 +15,7 @@ namespace o2lab {
 
 /// A fault as given on the command line: `o2lab fault WHAT NODE… [OPTIONS]`.
 struct FaultRequest {
-  std::string what = {};  ///< name of the fault, from fault_kinds()
+  std::string name = {};  ///< name of the fault, from fault_kinds()
   /// The nodes that the fault affects. For a link fault, the first node is one end of the links and the
   /// remaining nodes are the other ends (by default all other nodes).
   std::vector<int> nodes = {};
@@ -30,7 +30,7 @@ struct FaultRequest {
   /// These flags limit a disk fault to the heartbeat region, or to the rest of the disk.
   bool heartbeat = false, data = false;
   int volume = 0;
-  std::optional<Duration> lasts = {};  ///< the fault ends by itself after this time
+  std::optional<Duration> duration = {};  ///< the fault ends by itself after this time
   /// For power-on and reset: the node configures o2cb but does not mount, even if `o2lab up` had mounted the
   /// volumes.
   bool no_mount = false;
@@ -43,18 +43,18 @@ struct FaultRequest {
 
 /// One kind of fault, with its target, its help text and its required option.
 struct FaultKind {
-  enum class Hits { node, link, disk, all };
+  enum class Target { node, link, disk, all };
   const char* name;
-  Hits hits;
-  const char* does;   ///< description for `o2lab fault --help`
-  const char* needs;  ///< the required option; empty if there is none
-  bool lasts;         ///< true if the fault stays active until it is removed, unlike a one-time action
+  Target target;
+  const char* description;      ///< description for `o2lab fault --help`
+  const char* required_option;  ///< the required option; empty if there is none
+  bool has_duration;  ///< true if the fault stays active until it is removed, unlike a one-time action
 };
 const std::vector<FaultKind>& fault_kinds();
 
 /// Validates a request and returns its kind of fault. Throws ErrorKind::input with a message that names the
 /// mistake and the remedy.
-const FaultKind& check(const FaultRequest& request);
+const FaultKind& validate_fault_request(const FaultRequest& request);
 
 /// Converts a request for a link fault to the policy of the link.
 LinkPolicy link_policy_of(const FaultRequest& request);

@@ -14,35 +14,35 @@ namespace fault_request_test {
 using testing::HasSubstr;
 
 std::string refused(const FaultRequest& request) {
-  return refusal_of([&] { check(request); });
+  return input_error_of([&] { validate_fault_request(request); });
 }
 
 TEST(FaultRequest, InvalidRequestIsRejectedWithARemedy) {
-  EXPECT_THAT(refused({.what = "kil", .nodes = {2}}), HasSubstr("use one of kill, power-on"));
-  EXPECT_THAT(refused({.what = "kill"}), HasSubstr("name a node"));
-  EXPECT_THAT(refused({.what = "delay", .nodes = {2}}), HasSubstr("needs --by"));
-  EXPECT_THAT(refused({.what = "kill", .nodes = {2}, .lasts = 5s}), HasSubstr("has no duration"));
-  EXPECT_THAT(refused({.what = "cut", .nodes = {2}, .writes = true}), HasSubstr("to disk faults"));
-  EXPECT_THAT(refused({.what = "cpu", .nodes = {2}, .percent = 100}), HasSubstr("1 to 99"));
-  EXPECT_THAT(refused({.what = "drop", .nodes = {2}, .percent = std::nan("")}), HasSubstr("0 to 100"));
-  EXPECT_THAT(refused({.what = "clock-drift", .nodes = {2}, .percent = 0.5}), HasSubstr("whole number"));
-  EXPECT_THAT(refused({.what = "clock", .nodes = {2}, .by = -1500ms}), HasSubstr("whole seconds"));
-  EXPECT_THAT(refused({.what = "disk-rate", .nodes = {2}, .rate = 0}), HasSubstr("use disk-hang"));
-  EXPECT_THAT(refused({.what = "expect-audit", .audit = "no_hidden_kernel_report"}),
+  EXPECT_THAT(refused({.name = "kil", .nodes = {2}}), HasSubstr("use one of kill, power-on"));
+  EXPECT_THAT(refused({.name = "kill"}), HasSubstr("name a node"));
+  EXPECT_THAT(refused({.name = "delay", .nodes = {2}}), HasSubstr("needs --by"));
+  EXPECT_THAT(refused({.name = "kill", .nodes = {2}, .duration = 5s}), HasSubstr("has no duration"));
+  EXPECT_THAT(refused({.name = "cut", .nodes = {2}, .writes = true}), HasSubstr("to disk faults"));
+  EXPECT_THAT(refused({.name = "cpu", .nodes = {2}, .percent = 100}), HasSubstr("1 to 99"));
+  EXPECT_THAT(refused({.name = "drop", .nodes = {2}, .percent = std::nan("")}), HasSubstr("0 to 100"));
+  EXPECT_THAT(refused({.name = "clock-drift", .nodes = {2}, .percent = 0.5}), HasSubstr("whole number"));
+  EXPECT_THAT(refused({.name = "clock", .nodes = {2}, .by = -1500ms}), HasSubstr("whole seconds"));
+  EXPECT_THAT(refused({.name = "disk-rate", .nodes = {2}, .rate = 0}), HasSubstr("use disk-hang"));
+  EXPECT_THAT(refused({.name = "expect-audit", .audit = "no_hidden_kernel_report"}),
               HasSubstr("needs a text"));
-  EXPECT_EQ(refused({.what = "clock", .nodes = {2}, .by = -1h}), "accepted");
-  EXPECT_THAT(refused({.what = "disk-hang", .nodes = {2}, .heartbeat = true, .data = true}),
+  EXPECT_EQ(refused({.name = "clock", .nodes = {2}, .by = -1h}), "accepted");
+  EXPECT_THAT(refused({.name = "disk-hang", .nodes = {2}, .heartbeat = true, .data = true}),
               HasSubstr("not both"));
-  EXPECT_EQ(refused({.what = "cut", .nodes = {2, 3}, .one_way = true, .lasts = 5s}), "accepted");
+  EXPECT_EQ(refused({.name = "cut", .nodes = {2, 3}, .one_way = true, .duration = 5s}), "accepted");
 }
 
 TEST(FaultRequest, ConvertsToLinkAndDiskFaults) {
-  const LinkPolicy late = link_policy_of({.what = "delay", .nodes = {1}, .by = 50ms, .jitter = 10ms});
+  const LinkPolicy late = link_policy_of({.name = "delay", .nodes = {1}, .by = 50ms, .jitter = 10ms});
   EXPECT_EQ(late.delay, 50ms);
   EXPECT_EQ(late.jitter, 10ms);
   EXPECT_FALSE(late.drop);
   const DiskFault writes =
-      disk_fault_of({.what = "disk-fail", .nodes = {1}, .writes = true, .heartbeat = true, .volume = 1});
+      disk_fault_of({.name = "disk-fail", .nodes = {1}, .writes = true, .heartbeat = true, .volume = 1});
   EXPECT_EQ(writes.rule.action, DiskRule::Action::eio);
   EXPECT_FALSE(writes.rule.reads);
   EXPECT_TRUE(writes.rule.writes);
@@ -51,7 +51,8 @@ TEST(FaultRequest, ConvertsToLinkAndDiskFaults) {
 }
 
 TEST(FaultRequest, RoundTripsThroughJson) {
-  const FaultRequest request{.what = "disk-rate", .nodes = {2, 3}, .rate = 65536, .data = true, .lasts = 10s};
+  const FaultRequest request{
+      .name = "disk-rate", .nodes = {2, 3}, .rate = 65536, .data = true, .duration = 10s};
   const auto back = nlohmann::json(request).get<FaultRequest>();
   EXPECT_EQ(nlohmann::json(back), nlohmann::json(request));
   EXPECT_EQ(text_of(back), "disk-rate node2 node3, 65536 bytes a second, all but heartbeat");

@@ -6,14 +6,14 @@
 namespace o2lab {
 
 size_t LinkFaults::begin(const Links& links, const LinkPolicy& policy) {
-  faults_.push_back({next_, links, policy});
+  faults_.push_back({next_fault_id_, links, policy});
   try {
-    apply(links);
+    update_link_policies(links);
   } catch (...) {
     faults_.pop_back();  // `set` refused the fault
     throw;
   }
-  return next_++;
+  return next_fault_id_++;
 }
 
 void LinkFaults::end(size_t fault) {
@@ -22,10 +22,10 @@ void LinkFaults::end(size_t fault) {
   if (ended == faults_.end()) return;
   const Links links = std::move(ended->links);
   faults_.erase(ended);
-  apply(links);
+  update_link_policies(links);
 }
 
-void LinkFaults::apply(const Links& links) const {
+void LinkFaults::update_link_policies(const Links& links) const {
   for (const auto& link : links) {
     LinkPolicy wanted;
     for (const Fault& fault : faults_) {

@@ -33,11 +33,11 @@ class LinkFaults {
     Links links;
     LinkPolicy policy;
   };
-  void apply(const Links& links) const;
+  void update_link_policies(const Links& links) const;
 
   std::function<void(int, int, const LinkPolicy&)> set_;
   std::list<Fault> faults_;  ///< the active faults, oldest first
-  size_t next_ = 0;
+  size_t next_fault_id_ = 0;
 };
 
 }  // namespace o2lab

@@ -16,7 +16,7 @@ void run_until_node_stops(Node& node, const std::string& command) {
   WaitHub().wait(
       fmt::format("{} to end by: {}", node.name(), command), Deadline::in(60s),
       [&] {
-        return Seen{!node.running(), "it still runs"};
+        return PredicateResult{!node.running(), "it still runs"};
       },
       20ms);
 }
@@ -41,11 +41,11 @@ void inject_nmi(Node& node, EventLog& events) {
 
 void crash(Node& node, EventLog& events) {
   events.add(node.number(), event_type::kSysrqCrash);
-  node.order("sysrq=c");
+  node.run_init_command("sysrq=c");
 }
 
 void power_down(Node& node, EventLog& events) {
-  events.add(node.number(), event_type::kPowerDown);
+  events.add(node.number(), event_type::kOrderlyShutdown);
   run_until_node_stops(node, "poweroff");
 }
 
@@ -54,7 +54,7 @@ void reboot(Node& node, EventLog& events) {
   run_until_node_stops(node, "reboot");
 }
 
-void take_memory(Node& node, int left_mib, EventLog& events) {
+void exhaust_memory(Node& node, int left_mib, EventLog& events) {
   // The kernel cannot reclaim a tmpfs, as nodes have no swap.
   node.sh(
       fmt::format(
@@ -67,13 +67,13 @@ void take_memory(Node& node, int left_mib, EventLog& events) {
           "setsid sh -c 'echo $$ >{0}/pid; echo -1000 >/proc/self/oom_score_adj; while :; do (echo 0 >/proc/self/oom_score_adj; exec tail /dev/zero); done' </dev/null >/dev/null 2>&1 &",
           kMemoryFillerDir, left_mib),
       120s);
-  events.add(node.number(), event_type::kMemoryTaken, {{"left_mib", left_mib}});
+  events.add(node.number(), event_type::kMemoryPressureOn, {{"left_mib", left_mib}});
 }
 
-void give_memory(Node& node, int left_mib, EventLog& events) {
+void release_memory(Node& node, int left_mib, EventLog& events) {
   if (node.running())
     node.sh(fmt::format("kill -9 -$(cat {0}/pid) && umount -l {0}", kMemoryFillerDir), 120s);
-  events.add(node.number(), event_type::kMemoryReturned, {{"left_mib", left_mib}});
+  events.add(node.number(), event_type::kMemoryPressureOff, {{"left_mib", left_mib}});
 }
 
 void signal(Node& node, const std::string& program, const std::string& signal, EventLog& events) {
@@ -83,13 +83,13 @@ void signal(Node& node, const std::string& program, const std::string& signal, E
 
 void step_clock(Node& node, std::chrono::seconds by, EventLog& events) {
   if (!node.running()) return;
-  node.order(fmt::format("clock_step={}", by.count()));
+  node.run_init_command(fmt::format("clock_step={}", by.count()));
   events.add(node.number(), event_type::kClockStep, {{"seconds", by.count()}});
 }
 
 void drift_clock(Node& node, int percent, EventLog& events) {
   constexpr int kTick = 10'000;  // microseconds of a tick of USER_HZ, adjtimex(2)
-  if (node.running()) node.order(fmt::format("clock_tick={}", kTick + percent * kTick / 100));
+  if (node.running()) node.run_init_command(fmt::format("clock_tick={}", kTick + percent * kTick / 100));
   events.add(node.number(), percent == 0 ? event_type::kClockDriftOff : event_type::kClockDriftOn,
              {{"percent", percent}});
 }

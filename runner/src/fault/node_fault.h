@@ -34,8 +34,8 @@ void reboot(Node& node, EventLog& events);
 /// Fills the node's memory until `left_mib` MiB remain, and runs a program that allocates without limit. The
 /// program is restarted whenever it is killed, so the kernel selects an OOM victim again and again
 /// (oom_kill_process() in mm/oom_kill.c).
-void take_memory(Node& node, int left_mib, EventLog& events);
-void give_memory(Node& node, int left_mib, EventLog& events);
+void exhaust_memory(Node& node, int left_mib, EventLog& events);
+void release_memory(Node& node, int left_mib, EventLog& events);
 
 /// Sends the signal to all processes with the name `program`.
 void signal(Node& node, const std::string& program, const std::string& signal, EventLog& events);

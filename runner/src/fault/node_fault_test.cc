@@ -74,10 +74,10 @@ TEST_F(NodeFault, FailedResumeIsReported) {
 }
 
 TEST_F(NodeFault, NodeLeftPausedCanBeResumed) {
-  EXPECT_FALSE(node_.let_run()) << "nobody had paused it";
+  EXPECT_FALSE(node_.resume_if_paused()) << "nobody had paused it";
   node_fault::pause(node_, events_);
-  EXPECT_TRUE(node_.let_run());
-  EXPECT_FALSE(node_.let_run());
+  EXPECT_TRUE(node_.resume_if_paused());
+  EXPECT_FALSE(node_.resume_if_paused());
   EXPECT_THAT(calls(), ElementsAre("suspend o2lab-test-node3", "resume o2lab-test-node3"));
 }
 
@@ -85,7 +85,7 @@ TEST_F(NodeFault, FailedResumeCanBeRetried) {
   node_fault::pause(node_, events_);
   hypervisor_.fail_next("o2lab-test-node3", "resume");
   EXPECT_THROW(node_fault::resume(node_, events_), Error);
-  EXPECT_TRUE(node_.let_run());
+  EXPECT_TRUE(node_.resume_if_paused());
 }
 
 TEST_F(NodeFault, NmiWorksWithoutTheGuest) {

@@ -32,7 +32,7 @@ class PortableRandom {
   std::mt19937_64 engine_;
 };
 
-ScheduleRound random_round(PortableRandom& random, int nodes, bool must_be_fatal) {
+ScheduleRound make_random_fault_round(PortableRandom& random, int nodes, bool must_be_fatal) {
   ScheduleRound round;
   round.lead = std::chrono::milliseconds(1000 + 500 * random.below(7));
   for (size_t remaining = random.below(3); remaining > 0; --remaining) {
@@ -52,13 +52,13 @@ ScheduleRound random_round(PortableRandom& random, int nodes, bool must_be_fatal
 }
 
 template <class Enum, size_t N>
-Enum by_name(const std::array<Enum, N>& all, const std::string& name, const char* what) {
+Enum parse_enum_name(const std::array<Enum, N>& all, const std::string& name, const char* what) {
   for (const Enum one : all)
     if (name == name_of(one)) return one;
   fail(ErrorKind::input, "schedule: \"{}\" is not a valid {}", name, what);
 }
 
-int node_in(const nlohmann::json& json, const char* key, int nodes) {
+int parse_node_number_field(const nlohmann::json& json, const char* key, int nodes) {
   const int node = json.at(key).get<int>();
   if (node < 1 || node > nodes)
     fail(ErrorKind::input,
@@ -74,19 +74,20 @@ ScheduleRound round_from_json(const nlohmann::json& json, int nodes) {
     fail(ErrorKind::input, "schedule: lead_ms {} is out of range: use 0 to 600000", lead);
   round.lead = std::chrono::milliseconds(lead);
   for (const nlohmann::json& tolerable : json.value("nuisances", nlohmann::json::array()))
-    round.troubles.push_back({by_name(kTolerableFaults, tolerable.at("what").get<std::string>(), "nuisance"),
-                              node_in(tolerable, "node", nodes)});
+    round.troubles.push_back(
+        {parse_enum_name(kTolerableFaults, tolerable.at("what").get<std::string>(), "nuisance"),
+         parse_node_number_field(tolerable, "node", nodes)});
   if (!json.contains("blow")) return round;
-  round.blow = by_name(kFatalFaults, json.at("blow").get<std::string>(), "blow");
-  round.victim = node_in(json, "victim", nodes);
+  round.blow = parse_enum_name(kFatalFaults, json.at("blow").get<std::string>(), "blow");
+  round.victim = parse_node_number_field(json, "victim", nodes);
   return round;
 }
 
 /// Minimises a failing fault schedule: tries smaller schedules, up to a maximum number of attempts, and keeps
 /// each one that still fails.
-class Shrinker {
+class FailingScheduleMinimizer {
  public:
-  Shrinker(Schedule failing, int budget, const std::function<bool(const Schedule&)>& fails)
+  FailingScheduleMinimizer(Schedule failing, int budget, const std::function<bool(const Schedule&)>& fails)
       : best_(std::move(failing)), budget_(budget), fails_(fails) {}
 
   bool keep_if_failing(const Schedule& smaller) {
@@ -175,7 +176,7 @@ Schedule make_schedule(uint64_t seed, int nodes, int rounds) {
   if (rounds < 1) fail(ErrorKind::input, "a fault schedule needs at least one round, not {}", rounds);
   Schedule schedule{seed, nodes, {}};
   PortableRandom random(seed);
-  for (int i = 0; i < rounds; ++i) schedule.rounds.push_back(random_round(random, nodes, i == 0));
+  for (int i = 0; i < rounds; ++i) schedule.rounds.push_back(make_random_fault_round(random, nodes, i == 0));
   return schedule;
 }
 
@@ -221,7 +222,7 @@ Schedule schedule_from_json(const nlohmann::json& json) {
 }
 
 Schedule shrink(Schedule failing, int budget, const std::function<bool(const Schedule&)>& fails) {
-  Shrinker shrinker(std::move(failing), budget, fails);
+  FailingScheduleMinimizer shrinker(std::move(failing), budget, fails);
   shrinker.drop_rounds();
   shrinker.drop_tolerable_faults();
   shrinker.drop_fatal_faults();

@@ -14,14 +14,14 @@ namespace o2lab {
 
 namespace {
 
-struct View {
+struct NodeMembershipView {
   NodeSet live, connected;
   std::map<std::string, NodeSet> domains;
   std::set<std::string> mounted;  ///< the block devices that the node has mounted
 };
 
-View parse_view(const std::string& text) {
-  View view;
+NodeMembershipView parse_membership_view(const std::string& text) {
+  NodeMembershipView view;
   for (const std::string& line : split_lines(text)) {
     std::istringstream words(line);
     std::string keyword;
@@ -45,7 +45,7 @@ View parse_view(const std::string& text) {
   return view;
 }
 
-std::string view_mismatches(const std::map<int, View>& views) {
+std::string describe_membership_mismatches(const std::map<int, NodeMembershipView>& views) {
   std::map<std::string, NodeSet> members;
   for (const auto& [node, view] : views)
     for (const auto& [domain, map] : view.domains) members[domain].insert(node);
@@ -56,7 +56,7 @@ std::string view_mismatches(const std::map<int, View>& views) {
                                 fmt::join(view.mounted, ", "));
   for (const auto& [domain, joined] : members)
     for (const int node : joined) {
-      const View& view = views.at(node);
+      const NodeMembershipView& view = views.at(node);
       if (view.domains.at(domain) != joined)
         mismatches += fmt::format("node{} has nodes {} in its map of domain {}, but nodes {} are in it; ",
                                   node, text_of(view.domains.at(domain)), domain, text_of(joined));
@@ -76,13 +76,13 @@ using FileAttributes = std::vector<std::pair<std::string, std::string>>;
 /// The files of a volume as one node sees them, keyed by path.
 using Tree = std::map<std::string, FileAttributes>;
 
-constexpr const char* kMissing = "missing";
+constexpr const char* kMissingValuePlaceholder = "missing";
 /// Limits the files named in a finding. A badly inconsistent volume would otherwise fill the report.
 constexpr size_t kMaxListedFiles = 10;
 
 /// Parses one line of a file listing, "PATH<tab>NAME=VALUE<tab>NAME=VALUE…", into the path and its
 /// attributes.
-std::pair<std::string, FileAttributes> parse_entry(const std::string& line) {
+std::pair<std::string, FileAttributes> parse_file_listing_line(const std::string& line) {
   std::istringstream in(line);
   std::string path;
   std::getline(in, path, '\t');
@@ -94,7 +94,8 @@ std::pair<std::string, FileAttributes> parse_entry(const std::string& line) {
 }
 
 /// Parses the nodes' output into file trees, keyed by mount point and node.
-std::map<std::string, std::map<int, Tree>> trees_by_volume(const std::map<int, std::string>& outputs) {
+std::map<std::string, std::map<int, Tree>> parse_file_trees_by_volume(
+    const std::map<int, std::string>& outputs) {
   std::map<std::string, std::map<int, Tree>> out;
   for (const auto& [node, text] : outputs) {
     Tree* tree = nullptr;
@@ -102,24 +103,25 @@ std::map<std::string, std::map<int, Tree>> trees_by_volume(const std::map<int, s
       if (line.starts_with("V "))
         tree = &out[line.substr(2)][node];
       else if (tree != nullptr)
-        tree->insert(parse_entry(line));
+        tree->insert(parse_file_listing_line(line));
   }
   return out;
 }
 
-std::string on_nodes_text(const NodeSet& nodes) {
+std::string format_on_nodes_phrase(const NodeSet& nodes) {
   return fmt::format("on node{} {}", nodes.size() > 1 ? "s" : "", text_of(nodes));
 }
 
 /// The distinct values of one attribute, each with the nodes that see it.
 using Values = std::vector<std::pair<std::string, NodeSet>>;
 
-Values values_of(const std::string& name, const std::map<int, const FileAttributes*>& by_node) {
+Values distinct_attribute_values(const std::string& name,
+                                 const std::map<int, const FileAttributes*>& by_node) {
   Values values;
   for (const auto& [node, attributes] : by_node) {
     const auto attribute =
         std::find_if(attributes->begin(), attributes->end(), [&](const auto& f) { return f.first == name; });
-    const std::string value = attribute == attributes->end() ? kMissing : attribute->second;
+    const std::string value = attribute == attributes->end() ? kMissingValuePlaceholder : attribute->second;
     auto same = std::find_if(values.begin(), values.end(), [&](const auto& v) { return v.first == value; });
     if (same == values.end()) same = values.insert(same, {value, {}});
     same->second.insert(node);
@@ -129,9 +131,10 @@ Values values_of(const std::string& name, const std::map<int, const FileAttribut
 
 /// Describes the attributes on which the nodes disagree: "mode is 0644 on nodes 1 3, 0600 on node 2; owner is
 /// …". Returns an empty string if they agree.
-std::string differences(const std::map<int, const FileAttributes*>& by_node, FileTimes times) {
+std::string describe_attribute_differences(const std::map<int, const FileAttributes*>& by_node,
+                                           FileTimes times) {
   std::string out;
-  const std::string type = values_of("type", by_node).front().first;
+  const std::string type = distinct_attribute_values("type", by_node).front().first;
   const bool file = type == "file";
   std::set<std::string> compared;
   for (const auto& [node, attributes] : by_node)
@@ -141,11 +144,12 @@ std::string differences(const std::map<int, const FileAttributes*>& by_node, Fil
       // The block count of a directory may differ between nodes. Only the node that allocated a cluster for
       // the directory index counts that cluster, until it reads the inode again.
       if (type == "directory" && name == "blocks") continue;
-      const Values values = values_of(name, by_node);
+      const Values values = distinct_attribute_values(name, by_node);
       if (values.size() < 2) continue;
       out += fmt::format("{}{} is", out.empty() ? "" : "; ", name);
       for (const auto& [text, nodes] : values)
-        out += fmt::format("{} {} {}", &text == &values.front().first ? "" : ",", text, on_nodes_text(nodes));
+        out += fmt::format("{} {} {}", &text == &values.front().first ? "" : ",", text,
+                           format_on_nodes_phrase(nodes));
       // Different inodes are different files, so comparing further attributes is pointless.
       if (name == "inode") return out;
     }
@@ -163,32 +167,34 @@ std::string path_mismatch_error(const std::string& path, const std::map<int, Tre
   }
   std::string mismatches;
   // A read error is reported even if all nodes get the same one.
-  for (const auto& [error, nodes] : values_of("error", by_node))
-    if (error != kMissing)
-      mismatches +=
-          fmt::format("{}cannot be read {}: {}", mismatches.empty() ? "" : "; ", on_nodes_text(nodes), error);
+  for (const auto& [error, nodes] : distinct_attribute_values("error", by_node))
+    if (error != kMissingValuePlaceholder)
+      mismatches += fmt::format("{}cannot be read {}: {}", mismatches.empty() ? "" : "; ",
+                                format_on_nodes_phrase(nodes), error);
   if (mismatches.empty() && !without.empty())
-    mismatches = fmt::format("exists {}, but not {}", on_nodes_text(with), on_nodes_text(without));
-  if (mismatches.empty()) mismatches = differences(by_node, times);
+    mismatches =
+        fmt::format("exists {}, but not {}", format_on_nodes_phrase(with), format_on_nodes_phrase(without));
+  if (mismatches.empty()) mismatches = describe_attribute_differences(by_node, times);
   return mismatches.empty() ? "" : path + ": " + mismatches;
 }
 
 }  // namespace
 
-Agreement compare_views(const std::map<int, std::string>& outputs) {
-  std::map<int, View> views;
+NodeComparisonResult compare_membership_views(const std::map<int, std::string>& outputs) {
+  std::map<int, NodeMembershipView> views;
   size_t domains = 0;
   for (const auto& [node, text] : outputs) {
-    views[node] = parse_view(text);
+    views[node] = parse_membership_view(text);
     domains += views[node].domains.size();
   }
-  return {fmt::format("{} nodes, {} domain maps", views.size(), domains), view_mismatches(views)};
+  return {fmt::format("{} nodes, {} domain maps", views.size(), domains),
+          describe_membership_mismatches(views)};
 }
 
-Agreement compare_contents(const std::map<int, std::string>& outputs, FileTimes times) {
-  Agreement out;
+NodeComparisonResult compare_file_listings(const std::map<int, std::string>& outputs, FileTimes times) {
+  NodeComparisonResult out;
   size_t files = 0, readers = 0, wrong = 0;
-  const auto volumes = trees_by_volume(outputs);
+  const auto volumes = parse_file_trees_by_volume(outputs);
   for (const auto& [volume, trees] : volumes) {
     readers += trees.size();
     std::set<std::string> paths;
@@ -198,13 +204,15 @@ Agreement compare_contents(const std::map<int, std::string>& outputs, FileTimes 
     for (const std::string& path : paths) {
       const std::string found = path_mismatch_error(path, trees, times);
       if (found.empty() || ++wrong > kMaxListedFiles) continue;
-      out.wrong += (out.wrong.empty() ? "" : "; ") + found;
+      out.mismatches += (out.mismatches.empty() ? "" : "; ") + found;
     }
   }
-  if (wrong > kMaxListedFiles) out.wrong += fmt::format("; {} more files differ", wrong - kMaxListedFiles);
-  if (readers > volumes.size() || !out.wrong.empty())
-    out.looked_at = fmt::format("{} files, {} mounts{}", files, readers,
-                                times == FileTimes::differ ? ", without the times of regular files" : "");
+  if (wrong > kMaxListedFiles)
+    out.mismatches += fmt::format("; {} more files differ", wrong - kMaxListedFiles);
+  if (readers > volumes.size() || !out.mismatches.empty())
+    out.summary_of_compared_items =
+        fmt::format("{} files, {} mounts{}", files, readers,
+                    times == FileTimes::differ ? ", without the times of regular files" : "");
   return out;
 }
 

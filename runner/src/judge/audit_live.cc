@@ -31,29 +31,29 @@ Duration query_timeout(Deadline until) {
 }
 
 /// Returns a script that runs `command` for each mounted volume, with $device and $dir set.
-std::string for_each_volume(const std::string& command) {
+std::string script_for_each_volume(const std::string& command) {
   return "while read -r device dir type rest; do [ $type != ocfs2 ] && [ $type != gfs2 ] || { " + command +
          "; }; done < /proc/mounts";
 }
 
 }  // namespace
 
-void audit_views(AuditResult& result, Cluster& cluster, WaitHub& hub, Deadline until) {
+void audit_membership_views_agree(AuditResult& result, Cluster& cluster, WaitHub& hub, Deadline until) {
   hub.wait(
       "the nodes' views of each other to agree", until,
       [&] {
-        const Agreement views = compare_views(
+        const NodeComparisonResult views = compare_membership_views(
             run_on_running_nodes(cluster, stack_of(cluster.topology()).views_script, query_timeout(until)));
-        result.looked_at = views.looked_at;
-        return Seen{views.wrong.empty(), views.wrong};
+        result.looked_at = views.summary_of_compared_items;
+        return PredicateResult{views.mismatches.empty(), views.mismatches};
       },
       250ms, WaitHub::Ask::polled);
 }
 
-void audit_contents(AuditResult& result, Cluster& cluster, WaitHub& hub, Deadline until,
-                    Duration node_limit) {
+void audit_file_contents_agree(AuditResult& result, Cluster& cluster, WaitHub& hub, Deadline until,
+                               Duration node_limit) {
   // The script prints a line "V MOUNTPOINT" for each volume, followed by its files and their attributes.
-  const std::string script = for_each_volume("echo \"V $dir\"; o2work sums --facts $dir || exit");
+  const std::string script = script_for_each_volume("echo \"V $dir\"; o2work sums --facts $dir || exit");
   // A failed write or clone, or a direct write with coherency=buffered, updates the file times only on the
   // local node.
   const FileTimes times = FileTimes::differ;
@@ -61,14 +61,15 @@ void audit_contents(AuditResult& result, Cluster& cluster, WaitHub& hub, Deadlin
   // Retry, because a writer that the case has just stopped may still be in its last system call.
   const auto contents_match = [&] {
     wrong.clear();
-    const Agreement contents = compare_contents(run_on_running_nodes(cluster, script, node_limit), times);
-    wrong = contents.wrong;
-    result.looked_at = contents.looked_at;
-    if (contents.looked_at.empty()) {
+    const NodeComparisonResult contents =
+        compare_file_listings(run_on_running_nodes(cluster, script, node_limit), times);
+    wrong = contents.mismatches;
+    result.looked_at = contents.summary_of_compared_items;
+    if (contents.summary_of_compared_items.empty()) {
       result.outcome = AuditResult::Outcome::skip;
       result.looked_at = "no volume is mounted on several nodes";
     }
-    return Seen{wrong.empty(), wrong};
+    return PredicateResult{wrong.empty(), wrong};
   };
   try {
     hub.wait("every node to read the same", until, contents_match, 500ms, WaitHub::Ask::polled);
@@ -79,8 +80,8 @@ void audit_contents(AuditResult& result, Cluster& cluster, WaitHub& hub, Deadlin
   }
 }
 
-void audit_acknowledged(AuditResult& result, Cluster& cluster,
-                        const std::vector<std::shared_ptr<const AckedFile>>& files, Deadline until) {
+void audit_acknowledged_writes(AuditResult& result, Cluster& cluster,
+                               const std::vector<std::shared_ptr<const AckedFile>>& files, Deadline until) {
   if (files.empty()) {
     result.outcome = AuditResult::Outcome::skip;
     result.looked_at = "no writer with acknowledged records";
@@ -90,7 +91,7 @@ void audit_acknowledged(AuditResult& result, Cluster& cluster,
   size_t checked = 0;
   std::map<std::string, Node*> readers;  // by mount point
   for (const auto& [node, text] :
-       run_on_running_nodes(cluster, for_each_volume("echo $device $dir"), query_timeout(until))) {
+       run_on_running_nodes(cluster, script_for_each_volume("echo $device $dir"), query_timeout(until))) {
     std::istringstream in(text);
     for (std::string device, mount; in >> device >> mount;)
       readers.try_emplace(mount + "/", &cluster.node(node));
@@ -114,9 +115,9 @@ void audit_acknowledged(AuditResult& result, Cluster& cluster,
   result.looked_at = "no volume with acknowledged records is mounted";
 }
 
-void audit_journals(AuditResult& result, Cluster& cluster, WaitHub& hub, Deadline until,
-                    std::set<int>& mounted) {
-  const std::string mounts = for_each_volume(
+void audit_journals_replayed(AuditResult& result, Cluster& cluster, WaitHub& hub, Deadline until,
+                             std::set<int>& mounted) {
+  const std::string mounts = script_for_each_volume(
       "for disk in /dev/shared*; do [ ! $disk -ef $device ] || echo ${disk#/dev/shared}; done");
   hub.wait(
       "the journals of dead nodes to be replayed", until,
@@ -142,7 +143,7 @@ void audit_journals(AuditResult& result, Cluster& cluster, WaitHub& hub, Deadlin
             if (text.find('1') != std::string::npos)
               remaining += fmt::format("node{} still waits for a replay; ", node);
         result.looked_at = fmt::format("{} mounted volumes", mounts_of.size());
-        return Seen{remaining.empty(), remaining};
+        return PredicateResult{remaining.empty(), remaining};
       },
       250ms, WaitHub::Ask::polled);
 }
@@ -160,13 +161,13 @@ void wait_for_gfs2_deletes(Cluster& cluster, WaitHub& hub) {
       "GFS2 to finish its deferred deletes", Deadline::at(until.when() + 120s),
       [&] {
         for (const auto& [node, glock] : run_on_running_nodes(cluster, pending))
-          if (!glock.empty()) return Seen{until.passed(), fmt::format("node{}: {}", node, glock)};
-        return Seen{true, ""};
+          if (!glock.empty()) return PredicateResult{until.passed(), fmt::format("node{}: {}", node, glock)};
+        return PredicateResult{true, ""};
       },
       1s, WaitHub::Ask::polled);
 }
 
-void audit_lock_resources(AuditResult& result, Cluster& cluster, WaitHub& hub) {
+void audit_no_lock_resources_left(AuditResult& result, Cluster& cluster, WaitHub& hub) {
   hub.wait(
       "the lock manager to be empty", Deadline::in(20s),
       [&] {
@@ -175,12 +176,12 @@ void audit_lock_resources(AuditResult& result, Cluster& cluster, WaitHub& hub) {
         for (const auto& [node, text] : outputs)
           if (!text.empty()) remaining += fmt::format("node{}: domain and lock resources: {}", node, text);
         result.looked_at = fmt::format("{} nodes", outputs.size());
-        return Seen{remaining.empty(), remaining};
+        return PredicateResult{remaining.empty(), remaining};
       },
       250ms, WaitHub::Ask::polled);
 }
 
-void audit_host(AuditResult& result, const fs::path& runtime_dir, const fs::path& case_dir) {
+void audit_host_cleanup(AuditResult& result, const fs::path& runtime_dir, const fs::path& case_dir) {
   size_t processes = 0;
   std::error_code error;
   for (const auto& entry : fs::directory_iterator("/proc", error)) {

@@ -18,45 +18,48 @@ using testing::HasSubstr;
 using testing::IsEmpty;
 
 TEST(AuditViews, AgreeWhenAllMembersSeeAllMembers) {
-  const Agreement same = compare_views({{1, "live 1 2\nconnected 2\ndomain A 1 2\n"},
-                                        {2, "live 1 2\nconnected 1\ndomain A 1 2\n"},
-                                        {3, "live\nconnected\n"}});
-  EXPECT_EQ(same.wrong, "");
-  EXPECT_EQ(same.looked_at, "3 nodes, 2 domain maps");
+  const NodeComparisonResult same = compare_membership_views({{1, "live 1 2\nconnected 2\ndomain A 1 2\n"},
+                                                              {2, "live 1 2\nconnected 1\ndomain A 1 2\n"},
+                                                              {3, "live\nconnected\n"}});
+  EXPECT_EQ(same.mismatches, "");
+  EXPECT_EQ(same.summary_of_compared_items, "3 nodes, 2 domain maps");
 }
 
 TEST(AuditViews, ReportsDeadNodeInDomainMap) {
-  EXPECT_EQ(compare_views(
+  EXPECT_EQ(compare_membership_views(
                 {{1, "live 1 2\nconnected 2\ndomain A 1 2 3"}, {2, "live 1 2\nconnected 1\ndomain A 1 2"}})
-                .wrong,
+                .mismatches,
             "node1 has nodes 1 2 3 in its map of domain A, but nodes 1 2 are in it");
 }
 
 TEST(AuditViews, ReportsMembersNotSeenOrNotConnected) {
-  EXPECT_EQ(
-      compare_views({{1, "live 1\nconnected\ndomain A 1 2"}, {2, "live 1 2\nconnected 1\ndomain A 1 2"}})
-          .wrong,
-      "node1 does not see node2 up; node1 is not connected to node2");
+  EXPECT_EQ(compare_membership_views(
+                {{1, "live 1\nconnected\ndomain A 1 2"}, {2, "live 1 2\nconnected 1\ndomain A 1 2"}})
+                .mismatches,
+            "node1 does not see node2 up; node1 is not connected to node2");
 }
 
 TEST(AuditViews, ReportsMountWithoutADomain) {
   const std::string member = "mounted /dev/sda\nlive 1 2\nconnected 2\ndomain A 1\n";
-  EXPECT_EQ(compare_views({{1, member}}).wrong, "");
-  EXPECT_EQ(compare_views({{1, member}, {2, "mounted /dev/sda\nlive 1 2\nconnected 1\n"}}).wrong,
-            "node2 is in 0 domains, but has /dev/sda mounted");
+  EXPECT_EQ(compare_membership_views({{1, member}}).mismatches, "");
+  EXPECT_EQ(
+      compare_membership_views({{1, member}, {2, "mounted /dev/sda\nlive 1 2\nconnected 1\n"}}).mismatches,
+      "node2 is in 0 domains, but has /dev/sda mounted");
 }
 
 TEST(AuditContents, AgreeIfAllMountsHaveTheSameFiles) {
   const std::string x = "/x\tinode=5\tmode=0644\n";
-  EXPECT_EQ(compare_contents({{1, "V /mnt\n" + x + "V /mnt1\n/y\tinode=7\n"}, {2, "V /mnt\n" + x}, {3, ""}}),
-            (Agreement{"2 files, 3 mounts", ""}));
-  EXPECT_EQ(compare_contents({{1, "V /mnt\n" + x}, {2, ""}}), Agreement{})
+  EXPECT_EQ(
+      compare_file_listings({{1, "V /mnt\n" + x + "V /mnt1\n/y\tinode=7\n"}, {2, "V /mnt\n" + x}, {3, ""}}),
+      (NodeComparisonResult{"2 files, 3 mounts", ""}));
+  EXPECT_EQ(compare_file_listings({{1, "V /mnt\n" + x}, {2, ""}}), NodeComparisonResult{})
       << "a single reader has nothing to compare with";
 }
 
 TEST(AuditContents, ListsEachDifferingAttributeWithItsNodes) {
   const auto wrong = [](const std::string& one, const std::string& two, const std::string& three) {
-    return compare_contents({{1, "V /mnt\n" + one}, {2, "V /mnt\n" + two}, {3, "V /mnt\n" + three}}).wrong;
+    return compare_file_listings({{1, "V /mnt\n" + one}, {2, "V /mnt\n" + two}, {3, "V /mnt\n" + three}})
+        .mismatches;
   };
   EXPECT_EQ(wrong("/a\tmode=0644\tsize=1\n", "/a\tmode=0600\tsize=1\n", "/a\tmode=0644\tsize=2\n"),
             "/a: mode is 0644 on nodes 1 3, 0600 on node 2; size is 1 on nodes 1 2, 2 on node 3");
@@ -71,10 +74,10 @@ TEST(AuditContents, ListsEachDifferingAttributeWithItsNodes) {
 
 TEST(AuditContents, TimesOfRegularFilesCanBeIgnored) {
   const auto wrong = [](const std::string& type, FileTimes times) {
-    return compare_contents({{1, "V /mnt\n/a\ttype=" + type + "\tmtime=1.5\n"},
-                             {2, "V /mnt\n/a\ttype=" + type + "\tmtime=2.5\n"}},
-                            times)
-        .wrong;
+    return compare_file_listings({{1, "V /mnt\n/a\ttype=" + type + "\tmtime=1.5\n"},
+                                  {2, "V /mnt\n/a\ttype=" + type + "\tmtime=2.5\n"}},
+                                 times)
+        .mismatches;
   };
   EXPECT_EQ(wrong("file", FileTimes::same), "/a: mtime is 1.5 on node 1, 2.5 on node 2");
   EXPECT_EQ(wrong("file", FileTimes::differ), "");
@@ -83,9 +86,9 @@ TEST(AuditContents, TimesOfRegularFilesCanBeIgnored) {
 
 TEST(AuditContents, BlocksOfDirectoriesMayDiffer) {
   const auto wrong = [](const std::string& type) {
-    return compare_contents({{1, "V /mnt\n/a\ttype=" + type + "\tblocks=24\n"},
-                             {2, "V /mnt\n/a\ttype=" + type + "\tblocks=16\n"}})
-        .wrong;
+    return compare_file_listings({{1, "V /mnt\n/a\ttype=" + type + "\tblocks=24\n"},
+                                  {2, "V /mnt\n/a\ttype=" + type + "\tblocks=16\n"}})
+        .mismatches;
   };
   EXPECT_EQ(wrong("file"), "/a: blocks is 24 on node 1, 16 on node 2");
   EXPECT_EQ(wrong("directory"), "");
@@ -93,17 +96,17 @@ TEST(AuditContents, BlocksOfDirectoriesMayDiffer) {
 
 TEST(AuditContents, ReportFilesThatNoNodeCanRead) {
   const std::string bad = "V /mnt\n/x\tsize=1\n/y\terror=Input/output error\n";
-  EXPECT_EQ(compare_contents({{1, bad}, {2, bad}}).wrong,
+  EXPECT_EQ(compare_file_listings({{1, bad}, {2, bad}}).mismatches,
             "/y: cannot be read on nodes 1 2: Input/output error");
-  const Agreement alone = compare_contents({{1, bad}});
-  EXPECT_EQ(alone.wrong, "/y: cannot be read on node 1: Input/output error");
-  EXPECT_NE(alone.looked_at, "");
+  const NodeComparisonResult alone = compare_file_listings({{1, bad}});
+  EXPECT_EQ(alone.mismatches, "/y: cannot be read on node 1: Input/output error");
+  EXPECT_NE(alone.summary_of_compared_items, "");
 }
 
 TEST(AuditContents, NamesTenFilesAndCountsTheRest) {
   std::string tree = "V /mnt\n";
   for (int i = 100; i < 113; ++i) tree += fmt::format("/{}\n", i);
-  EXPECT_THAT(compare_contents({{1, tree}, {2, "V /mnt\n"}}).wrong,
+  EXPECT_THAT(compare_file_listings({{1, tree}, {2, "V /mnt\n"}}).mismatches,
               testing::EndsWith("/109: exists on node 1, but not on node 2; 3 more files differ"));
 }
 
@@ -111,7 +114,7 @@ TEST(AuditHost, FindsLeftoverProcessSocketAndDisk) {
   const fs::path dir = fs::temp_directory_path() / fmt::format("o2lab-audit-{:x}", std::random_device()());
   fs::create_directories(dir / "case");
   AuditResult clean;
-  audit_host(clean, dir, dir / "case");
+  audit_host_cleanup(clean, dir, dir / "case");
   EXPECT_THAT(clean.findings, IsEmpty());
   {
     const Process named = Process::start({{"tail", "-f", (dir / "case/log").native()}, {}, dir / "case/log"});
@@ -122,11 +125,11 @@ TEST(AuditHost, FindsLeftoverProcessSocketAndDisk) {
         "tail to run", Deadline::in(20s),
         [&] {
           const std::string command = read_file_or_empty(fmt::format("/proc/{}/cmdline", named.pid()));
-          return Seen{command.starts_with("tail"), command};
+          return PredicateResult{command.starts_with("tail"), command};
         },
         10ms);
     AuditResult result;
-    audit_host(result, dir, dir / "case");
+    audit_host_cleanup(result, dir, dir / "case");
     EXPECT_THAT(result.findings, testing::Contains(HasSubstr("tail -f")));
     EXPECT_THAT(result.findings, testing::Contains(HasSubstr("node1.console is left")));
     EXPECT_THAT(result.findings, testing::Contains(HasSubstr("shared0.img is left")));
@@ -147,11 +150,12 @@ TEST(CaseRecordAudits, FindingFailsTheCaseUnlessExpected) {
   record.audit(found("fsck_clean", {"an orphan inode"}));
   record.audit(found("same_content_on_every_node", {}));
   EXPECT_FALSE(record.failed());
-  ASSERT_EQ(record.missing().size(), 1U);
-  EXPECT_EQ(record.missing()[0].text, "expected the audit host_is_clean to find \"socket\", but it did not");
+  ASSERT_EQ(record.unmet_expectations().size(), 1U);
+  EXPECT_EQ(record.unmet_expectations()[0].text,
+            "expected the audit host_is_clean to find \"socket\", but it did not");
   record.audit(found("fsck_clean", {"an orphan inode", "a lost cluster"}));
   CaseResult result;
-  record.into(result);
+  record.copy_to(result);
   EXPECT_EQ(result.failure, FailureClass::kernel);
   ASSERT_EQ(result.messages.size(), 1u);
   EXPECT_EQ(result.messages[0].text, "audit fsck_clean: a lost cluster");

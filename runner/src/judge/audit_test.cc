@@ -22,9 +22,9 @@ class AuditFsck : public testing::Test {
   AuditFsck() : disk_(dir_.path() / "shared0.img", 64 << 20) {}
   void SetUp() override {
     if (find_program("mkfs.ocfs2").empty()) GTEST_SKIP() << "no mkfs.ocfs2 on this host";
-    const RunOutput made = run_program({"mkfs.ocfs2", "-q", "-F", "-b", "4096", "-C", "4096", "-N", "2", "-M",
-                                        "local", disk_.path().native()},
-                                       Deadline::in(60s));
+    const ProgramResult made = run_program({"mkfs.ocfs2", "-q", "-F", "-b", "4096", "-C", "4096", "-N", "2",
+                                            "-M", "local", disk_.path().native()},
+                                           Deadline::in(60s));
     ASSERT_TRUE(made.status.ok()) << made.out;
   }
   /// Sets two bytes in the bitmap of the first cluster group (block 3), so that unused clusters are marked as
@@ -69,7 +69,7 @@ TEST_F(AuditFsck, FindsOrphanedFile) {
   const std::string listing =
       run_program({"debugfs.ocfs2", "-R", "ls -l //", disk_.path()}, Deadline::in(60s)).out;
   uint64_t orphan_dir = 0, file = 0;
-  for (const auto& [inode, name] : system_files_in(listing)) {
+  for (const auto& [inode, name] : parse_system_directory_listing(listing)) {
     if (name == "orphan_dir:0001") orphan_dir = inode;
     if (name == "slot_map") file = inode;
   }
@@ -83,15 +83,15 @@ TEST_F(AuditFsck, FindsOrphanedFile) {
 
 TEST_F(AuditFsck, FindsJournalThatNobodyReplayed) {
   EXPECT_TRUE(check_volume(disk_.path()).dirty_journals.empty());
-  for (const auto& [inode, name] :
-       system_files_in(run_program({"debugfs.ocfs2", "-R", "ls -l //", disk_.path()}, Deadline::in(60s)).out))
+  for (const auto& [inode, name] : parse_system_directory_listing(
+           run_program({"debugfs.ocfs2", "-R", "ls -l //", disk_.path()}, Deadline::in(60s)).out))
     if (name == "journal:0001") put(inode * 4096 + 0xB8, "\x01");  // id1.journal1.ij_flags
   EXPECT_EQ(dirty_journals(disk_.path()), std::set<int>{1});
   EXPECT_EQ(check_volume(disk_.path()).dirty_journals, std::set<int>{1});
 }
 
 TEST_F(AuditFsck, AcceptsSmallBlocksButFindsTheirDamage) {
-  const RunOutput made = run_program(
+  const ProgramResult made = run_program(
       {"sh", "-c", "echo y | mkfs.ocfs2 -q -F -b 1024 -C 4096 -N 2 -M local \"$0\"", disk_.path().native()},
       Deadline::in(60s));
   ASSERT_TRUE(made.status.ok()) << made.out;
@@ -127,9 +127,9 @@ TEST(Audit, IgnoresLeaksOfOtherModules) {
       "  comm \"o2work\", pid 212, jiffies 4294668300 (age 9.2s)\n"
       "  backtrace:\n    [<ffffffff81234567>] kmalloc_trace+0x2a/0x60\n"
       "    [<ffffffffc0001234>] o2hb_user_make+0x30/0x90 [ocfs2_nodemanager]\n";
-  EXPECT_EQ(leaks_of_cluster_modules(""), "");
-  EXPECT_EQ(leaks_of_cluster_modules(boot), "");
-  EXPECT_EQ(leaks_of_cluster_modules(boot + ours + boot), ours);
+  EXPECT_EQ(kmemleak_entries_of_cluster_modules(""), "");
+  EXPECT_EQ(kmemleak_entries_of_cluster_modules(boot), "");
+  EXPECT_EQ(kmemleak_entries_of_cluster_modules(boot + ours + boot), ours);
 }
 
 TEST(Audit, IgnoresOnlyLeaksOfRefusedLockResources) {
@@ -137,16 +137,18 @@ TEST(Audit, IgnoresOnlyLeaksOfRefusedLockResources) {
       "unreferenced object 0xffff888003a1e000 (size 32):\n"
       "  backtrace:\n    [<ffffffffc0005678>] dlm_new_lockres+0x30/0x90 [ocfs2_dlm]\n"
       "    [<ffffffffc0005999>] dlmlock+0x30/0x90 [ocfs2_dlm]\n";
-  EXPECT_EQ(leaks_of_cluster_modules(piece + piece), piece + piece) << "a reference was not dropped";
-  EXPECT_EQ(leaks_of_cluster_modules(piece + piece, 1), "");
-  EXPECT_EQ(leaks_of_cluster_modules(piece + piece + piece + piece, 1), piece + piece + piece + piece);
+  EXPECT_EQ(kmemleak_entries_of_cluster_modules(piece + piece), piece + piece)
+      << "a reference was not dropped";
+  EXPECT_EQ(kmemleak_entries_of_cluster_modules(piece + piece, 1), "");
+  EXPECT_EQ(kmemleak_entries_of_cluster_modules(piece + piece + piece + piece, 1),
+            piece + piece + piece + piece);
   const auto line = [](const char* name, int master) {
     return fmt::format(
         "[    9.5] (kworker/u2:1,33,0):dlm_mig_lockres_handler:1372 ERROR: Domain A1 not joined! lockres {}, master {}\r\n",
         name, master);
   };
   const auto refused =
-      refused_migrations(line("M01", 2) + line("M01", 2) + "[ 9.6] other\n" + line("W02", 2));
+      locks_leaked_by_refused_migration(line("M01", 2) + line("M01", 2) + "[ 9.6] other\n" + line("W02", 2));
   EXPECT_EQ(refused, (std::map<int, std::set<std::string>>{{2, {"M01", "W02"}}}));
 }
 
@@ -156,7 +158,7 @@ using testing::HasSubstr;
 using testing::IsEmpty;
 
 AuditResult made(const std::function<void(AuditResult&, Deadline)>& look, Duration left = 10s) {
-  return make_late_audit("acknowledged_writes_present", Deadline::in(left), look);
+  return run_audit_after_failure("acknowledged_writes_present", Deadline::in(left), look);
 }
 
 TEST(LateAudit, AddsFindingsAfterTheFirstFailure) {
@@ -165,7 +167,7 @@ TEST(LateAudit, AddsFindingsAfterTheFirstFailure) {
   record.audit(made([](AuditResult&, Deadline) { fail(ErrorKind::check, "record 7 is not there"); }),
                FailureClass::expectation);
   CaseResult result;
-  record.into(result);
+  record.copy_to(result);
   EXPECT_EQ(result.failure, FailureClass::expectation);
   ASSERT_EQ(result.messages.size(), 2u);
   EXPECT_EQ(result.messages[0].text, "the body's own");
@@ -202,15 +204,15 @@ TEST(LateAudit, SkipsIfNoTimeIsLeft) {
 
 TEST(LateAudit, IgnoresOrphansAfterACrash) {
   EXPECT_EQ(
-      damage_in(
+      extract_damage_from_fsck_output(
           "Pass 4a: Checking for orphaned inodes\n[INODE_ORPHANED] Inode 66 was found in the orphan directory. Delete its contents and unlink it? n\n"),
       "");
-  EXPECT_EQ(damage_in("Pass 0a\n[CHAIN_BITS] Chain 3 has 5 bits\nAll\n"),
+  EXPECT_EQ(extract_damage_from_fsck_output("Pass 0a\n[CHAIN_BITS] Chain 3 has 5 bits\nAll\n"),
             "[CHAIN_BITS] Chain 3 has 5 bits\n");
 }
 
 TEST(LateAudit, IgnoresOnlyKnownFalsePositives) {
-  const SystemFiles files = system_files_in(
+  const SystemFiles files = parse_system_directory_listing(
       "\t130             drwxr-xr-x   6     0     0            1024 22-Dec-2026 04:23 .\n"
       "\t130             drwxr-xr-x   6     0     0            1024 22-Dec-2026 04:23 ..\n"
       "\t141             -rw-r--r--   1     0     0           24576 22-Dec-2026 04:23 aquota.user:0001\n");
@@ -222,15 +224,16 @@ TEST(LateAudit, IgnoresOnlyKnownFalsePositives) {
         "[XATTR_FREE_START_INVALID] Extended attribute in bucket #523 claims to have free space start at {} , but fsck believes it is {}, Fix the value of free start? n\n",
         claimed, first);
   };
-  EXPECT_EQ(damage_in(index + size + start(3000, 4000), files), "");
-  EXPECT_EQ(damage_in(index + size), index + size) << "without `files`, system files are unknown";
-  EXPECT_EQ(damage_in(start(4000, 3000), files), start(4000, 3000))
+  EXPECT_EQ(extract_damage_from_fsck_output(index + size + start(3000, 4000), files), "");
+  EXPECT_EQ(extract_damage_from_fsck_output(index + size), index + size)
+      << "without `files`, system files are unknown";
+  EXPECT_EQ(extract_damage_from_fsck_output(start(4000, 3000), files), start(4000, 3000))
       << "the next attribute would overwrite one";
   for (const std::string real :
        {"[DX_TREE_MISSING] Directory 131 is missing index. Rebuild? n\n",
         "[INODE_SPARSE_SIZE] Inode 130 has a size of 1 but has 2 blocks of actual data. n\n",
         "[CHAIN_BITS] Chain 3 has 5 bits\n"})
-    EXPECT_EQ(damage_in(index + real + size, files), real);
+    EXPECT_EQ(extract_damage_from_fsck_output(index + real + size, files), real);
 }
 
 }  // namespace audit_test

@@ -25,7 +25,7 @@ void audit_deleted_files(AuditContext& context, AuditResult& result);
 
 namespace {
 
-bool any_event(const Event&) {
+bool accept_any_event(const Event&) {
   return true;
 }
 
@@ -45,11 +45,11 @@ bool has_no_cluster(const AuditContext& context) {
   return context.cluster == nullptr;
 }
 
-void check_views_agree(AuditContext& context, AuditResult& result) {
-  audit_views(result, *context.cluster, *context.hub, context.settled());
+void check_membership_views_agree(AuditContext& context, AuditResult& result) {
+  audit_membership_views_agree(result, *context.cluster, *context.wait_hub, context.settle_deadline());
 }
 
-void check_deaths_noticed(AuditContext& context, AuditResult& result) {
+void check_survivors_noticed_node_deaths(AuditContext& context, AuditResult& result) {
   result.looked_at = "what the survivors heard";
   // Without disk heartbeat (in user mode), a node learns of a death only when userspace removes the dead
   // node's membership link in configfs.
@@ -57,78 +57,85 @@ void check_deaths_noticed(AuditContext& context, AuditResult& result) {
     result.outcome = AuditResult::Outcome::skip;
     return;
   }
-  context.hub->wait("every survivor to hear of every death", context.settled(), [&] {
-    result.findings = unheard_deaths(context.timeline(is_membership_event));
-    return Seen{result.findings.empty(), fmt::format("{}", fmt::join(result.findings, "; "))};
+  context.wait_hub->wait("every survivor to hear of every death", context.settle_deadline(), [&] {
+    result.findings = unnoticed_deaths(context.timeline(is_membership_event));
+    return PredicateResult{result.findings.empty(), fmt::format("{}", fmt::join(result.findings, "; "))};
   });
-  if (const std::string gap = gap_in_node_events(context.timeline(is_membership_event)); !gap.empty()) {
+  if (const std::string gap = node_events_incomplete_reason(context.timeline(is_membership_event));
+      !gap.empty()) {
     result.outcome = AuditResult::Outcome::skip;
     result.looked_at += "; " + gap;
   }
 }
 
 void check_journals_replayed(AuditContext& context, AuditResult& result) {
-  context.had_death =
-      !context.timeline([](const Event& event) { return event.is(event_type::kDeath); }).empty();
-  audit_journals(result, *context.cluster, *context.hub, context.settled(), context.recovered);
+  context.any_node_died =
+      !context.timeline([](const Event& event) { return event.is(event_type::kNodeDied); }).empty();
+  audit_journals_replayed(result, *context.cluster, *context.wait_hub, context.settle_deadline(),
+                          context.volumes_expected_clean);
   // On a volume that is no longer mounted anywhere, a dead node may have left a dirty journal.
-  if (!context.had_death)
-    for (int volume = 0; volume < context.topology.volumes; ++volume) context.recovered.insert(volume);
+  if (!context.any_node_died)
+    for (int volume = 0; volume < context.topology.volumes; ++volume)
+      context.volumes_expected_clean.insert(volume);
 }
 
 void check_same_content(AuditContext& context, AuditResult& result) {
-  audit_contents(result, *context.cluster, *context.hub, context.within(60s), context.within(120s).left());
+  audit_file_contents_agree(result, *context.cluster, *context.wait_hub, context.deadline_in(60s),
+                            context.deadline_in(120s).left());
 }
 
 void check_acknowledged_writes(AuditContext& context, AuditResult& result) {
-  audit_acknowledged(result, *context.cluster, context.record.acked(), context.within(60s));
+  audit_acknowledged_writes(result, *context.cluster, context.record.acked(), context.deadline_in(60s));
 }
 
 void check_no_lock_resources(AuditContext& context, AuditResult& result) {
-  audit_lock_resources(result, *context.cluster, *context.hub);
+  audit_no_lock_resources_left(result, *context.cluster, *context.wait_hub);
 }
 
 void check_no_write_after_fence(AuditContext& context, AuditResult& result) {
   std::vector<std::string> gaps;
-  context.disks =
-      read_disk_record(context.case_dir, context.topology.nodes, std::max(context.topology.volumes, 1), gaps);
-  const std::vector<Event> all = on_host_clock(context.timeline(any_event));
-  result = audit_writes_after_fence(all, context.disks, context.regions);
-  for (std::string& gap : heartbeats_without_writes(all, context.disks)) gaps.push_back(std::move(gap));
+  context.recorded_disk_requests = read_disk_request_logs(context.case_dir, context.topology.nodes,
+                                                          std::max(context.topology.volumes, 1), gaps);
+  const std::vector<Event> all = convert_event_times_to_host_clock(context.timeline(accept_any_event));
+  result = audit_writes_after_fence(all, context.recorded_disk_requests, context.heartbeat_regions);
+  for (std::string& gap : heartbeats_missing_from_disk_log(all, context.recorded_disk_requests))
+    gaps.push_back(std::move(gap));
   for (const std::string& gap : gaps) result.looked_at += "; " + gap;
   // An incomplete disk request log cannot prove a pass, because the missing part may contain a write by a
   // fenced node.
   if (!gaps.empty() && result.findings.empty()) result.outcome = AuditResult::Outcome::skip;
 }
 
-void check_down_nodes_were_silent(AuditContext& context, AuditResult& result) {
-  const auto all =
-      on_host_clock(context.timeline([](const Event& event) { return event.source != event_source::kSsh; }));
-  result = audit_silence(all, context.disks, context.regions);
+void check_down_nodes_stopped_heartbeating(AuditContext& context, AuditResult& result) {
+  const auto all = convert_event_times_to_host_clock(
+      context.timeline([](const Event& event) { return event.source != event_source::kSsh; }));
+  result =
+      audit_down_nodes_stopped_heartbeating(all, context.recorded_disk_requests, context.heartbeat_regions);
 }
 
-void check_node_events_alternate(AuditContext& context, AuditResult& result) {
-  result = audit_node_events(context.timeline(is_membership_event));
+void check_node_up_down_events_alternate(AuditContext& context, AuditResult& result) {
+  result = audit_up_down_events_alternate(context.timeline(is_membership_event));
 }
 
 void add_sbd_events(AuditContext& context) {
   // sbd runs only on nodes with a watchdog.
   if (context.topology.watchdog)
-    for (const Event& event : sbd_events(context.disks, Clock::now())) context.events.add(event);
+    for (const Event& event : sbd_events(context.recorded_disk_requests, Clock::now()))
+      context.events.add(event);
 }
 
-void check_fence_before_locks(AuditContext& context, AuditResult& result) {
+void check_fence_precedes_lock_recovery(AuditContext& context, AuditResult& result) {
   add_sbd_events(context);
-  result = audit_fence_before_locks(context.timeline(any_event));
+  result = audit_fence_before_lock_recovery(context.timeline(accept_any_event));
 }
 
-void check_fence_before_down(AuditContext& context, AuditResult& result) {
+void check_fence_precedes_down_event(AuditContext& context, AuditResult& result) {
   add_sbd_events(context);
-  result = audit_fence_order(on_host_clock(context.timeline(any_event)));
+  result = audit_fence_order(convert_event_times_to_host_clock(context.timeline(accept_any_event)));
 }
 
 void check_host_is_clean(AuditContext& context, AuditResult& result) {
-  audit_host(result, context.runtime_dir, context.case_dir);
+  audit_host_cleanup(result, context.runtime_dir, context.case_dir);
 }
 
 using When = Audit::When;
@@ -137,21 +144,21 @@ using When = Audit::When;
 // membership views need time to converge.
 // clang-format off
 constexpr Audit kAudits[] = {
-    {.name = "membership_views_agree", .when = When::mounted, .look = check_views_agree, .after_failure = 4},
-    {.name = kDeathsAreHeard, .when = When::mounted, .look = check_deaths_noticed, .after_failure = 3},
-    {.name = kJournalsReplayed, .when = When::mounted, .look = check_journals_replayed},
-    {.name = "same_content_on_every_node", .when = When::mounted, .look = check_same_content, .after_failure = 2, .of_data = true},
-    {.name = "acknowledged_writes_present", .when = When::mounted, .look = check_acknowledged_writes, .after_failure = 1, .of_data = true},
-    {.name = "no_lock_resource_left", .when = When::unmounted, .look = check_no_lock_resources},
-    {.name = "no_hidden_kernel_report", .when = When::unmounted, .look = audit_taint},
-    {.name = "fsck_clean", .when = When::released, .look = audit_fsck, .after_failure = 5, .of_data = true},
-    {.name = kDeletedFilesGone, .when = When::released, .look = audit_deleted_files, .of_data = true},
-    {.name = kNoWriteAfterFence, .when = When::ended, .look = check_no_write_after_fence},
-    {.name = kDownWasSilent, .when = When::ended, .look = check_down_nodes_were_silent, .applies = has_disk_heartbeat},
-    {.name = kNodeEventsAlternate, .when = When::ended, .look = check_node_events_alternate},
-    {.name = kFenceBeforeLocks, .when = When::ended, .look = check_fence_before_locks, .applies = has_no_o2cb},
-    {.name = kFenceBeforeDown, .when = When::ended, .look = check_fence_before_down, .applies = has_o2cb_and_fence_device},
-    {.name = "host_is_clean", .when = When::ended, .look = check_host_is_clean, .applies = has_no_cluster},
+    {.name = "membership_views_agree", .when = When::mounted, .run = check_membership_views_agree, .order_after_failure = 4},
+    {.name = kDeathsAreNoticed, .when = When::mounted, .run = check_survivors_noticed_node_deaths, .order_after_failure = 3},
+    {.name = kJournalsReplayedAuditName, .when = When::mounted, .run = check_journals_replayed},
+    {.name = "same_content_on_every_node", .when = When::mounted, .run = check_same_content, .order_after_failure = 2, .checks_data = true},
+    {.name = "acknowledged_writes_present", .when = When::mounted, .run = check_acknowledged_writes, .order_after_failure = 1, .checks_data = true},
+    {.name = "no_lock_resource_left", .when = When::unmounted, .run = check_no_lock_resources},
+    {.name = "no_hidden_kernel_report", .when = When::unmounted, .run = audit_taint},
+    {.name = "fsck_clean", .when = When::released, .run = audit_fsck, .order_after_failure = 5, .checks_data = true},
+    {.name = kDeletedFilesAuditName, .when = When::released, .run = audit_deleted_files, .checks_data = true},
+    {.name = kNoWriteAfterFenceAuditName, .when = When::ended, .run = check_no_write_after_fence},
+    {.name = kDownNodeStoppedHeartbeatAuditName, .when = When::ended, .run = check_down_nodes_stopped_heartbeating, .applies = has_disk_heartbeat},
+    {.name = kUpDownEventsAlternateAuditName, .when = When::ended, .run = check_node_up_down_events_alternate},
+    {.name = kFenceBeforeLockRecoveryAuditName, .when = When::ended, .run = check_fence_precedes_lock_recovery, .applies = has_no_o2cb},
+    {.name = kFenceBeforeDown, .when = When::ended, .run = check_fence_precedes_down_event, .applies = has_o2cb_and_fence_device},
+    {.name = "host_is_clean", .when = When::ended, .run = check_host_is_clean, .applies = has_no_cluster},
 };
 // clang-format on
 
@@ -194,13 +201,13 @@ void skip_audit(AuditContext& context, const Audit& audit, const std::string& re
 
 }  // namespace
 
-bool is_about_data(const std::string& audit) {
+bool is_data_audit(const std::string& audit) {
   return std::ranges::any_of(all_audits(),
-                             [&](const Audit& one) { return one.of_data && audit == one.name; });
+                             [&](const Audit& one) { return one.checks_data && audit == one.name; });
 }
 
-FailureClass late_class(const std::string& audit) {
-  return is_about_data(audit) ? FailureClass::kernel : FailureClass::expectation;
+FailureClass class_after_failure(const std::string& audit) {
+  return is_data_audit(audit) ? FailureClass::kernel : FailureClass::expectation;
 }
 
 void run_audits(AuditContext& context, Audit::When when) {
@@ -209,7 +216,7 @@ void run_audits(AuditContext& context, Audit::When when) {
     AuditResult result;
     const TimePoint begun = Clock::now();
     try {
-      audit.look(context, result);
+      audit.run(context, result);
     } catch (const Error& error) {
       if (error.kind() != ErrorKind::check && error.kind() != ErrorKind::timeout) throw;
       result.findings.emplace_back(error.what());
@@ -225,27 +232,28 @@ void skip_audits(AuditContext& context, const std::string& reason) {
     if (is_pending(audit, context)) skip_audit(context, audit, reason);
 }
 
-void run_late_audits(AuditContext& context, Audit::When when) {
+void run_audits_after_case_failure(AuditContext& context, Audit::When when) {
   const bool volumes_released = when == Audit::When::released;
   std::multimap<int, const Audit*> ordered;
   for (const Audit& audit : all_audits())
-    if (audit.after_failure > 0 && (audit.when == Audit::When::released) == volumes_released &&
+    if (audit.order_after_failure > 0 && (audit.when == Audit::When::released) == volumes_released &&
         is_pending(audit, context))
-      ordered.emplace(audit.after_failure, &audit);
-  const Deadline all = Deadline::in(volumes_released ? kLateFsck : kLateAsking);
+      ordered.emplace(audit.order_after_failure, &audit);
+  const Deadline all = Deadline::in(volumes_released ? kLateFsckTimeout : kLateQueriesTimeout);
   for (const auto& entry : ordered) {
     const Audit& audit = *entry.second;
     const auto check = [&](AuditResult& result, Deadline until) {
-      context.late = until;
-      audit.look(context, result);
+      context.late_deadline = until;
+      audit.run(context, result);
     };
     record_audit_result(context, audit,
-                        make_late_audit(audit.name, all, check, volumes_released ? kLateFsck : kLateEach),
-                        late_class(audit.name));
+                        run_audit_after_failure(audit.name, all, check,
+                                                volumes_released ? kLateFsckTimeout : kLateAuditTimeout),
+                        class_after_failure(audit.name));
   }
-  context.late.reset();
+  context.late_deadline.reset();
   for (const Audit& audit : all_audits())
-    if (audit.after_failure == 0 && is_pending(audit, context))
+    if (audit.order_after_failure == 0 && is_pending(audit, context))
       skip_audit(context, audit, "after the failure: nothing was unmounted");
 }
 

@@ -23,29 +23,31 @@ namespace o2lab {
 struct AuditContext {
   CaseRecord& record;
   EventLog& events;
-  size_t begun;  ///< index in the event log of the first event of this attempt at the case
-  WaitHub* hub;
+  size_t first_event;  ///< index in the event log of the first event of this attempt at the case
+  WaitHub* wait_hub;
   Cluster* cluster;   ///< null if the cluster no longer exists
   Topology topology;  ///< the topology, with the case's own number of nodes and volumes
   fs::path runtime_dir, case_dir;
   /// The location of the heartbeat region of each volume. It is filled in after the nodes have stopped.
-  std::map<int, HeartbeatRegion> regions = {};
-  std::optional<Deadline> late = {};  ///< deadline of the running audit; set only after the case has failed
+  std::map<int, HeartbeatRegion> heartbeat_regions = {};
+  std::optional<Deadline> late_deadline =
+      {};  ///< deadline of the running audit; set only after the case has failed
 
   // The following fields are set by earlier audits and read by later audits.
-  std::set<int> recovered = {};  ///< volumes that must have no dirty journal once they are unmounted
-  bool had_death = false;        ///< a node died before the volumes were unmounted
-  std::vector<VolumeFaults> volume_faults = {};  ///< what fsck found, for each volume
-  DiskRecord disks = {};
+  std::set<int> volumes_expected_clean =
+      {};                      ///< volumes that must have no dirty journal once they are unmounted
+  bool any_node_died = false;  ///< a node died before the volumes were unmounted
+  std::vector<VolumeCheckResult> fsck_results = {};  ///< what fsck found, for each volume
+  DiskRecord recorded_disk_requests = {};
 
   /// Returns the deadline for an audit, which is normally `usual` from now. After the case has failed,
   /// returns the shorter deadline `late_deadline` instead.
-  Deadline within(Duration usual) const { return late ? *late : Deadline::in(usual); }
+  Deadline deadline_in(Duration usual) const { return late_deadline ? *late_deadline : Deadline::in(usual); }
   /// Returns the deadline of an audit that waits until the cluster has noticed every death.
-  Deadline settled() const { return within(topology.dead_latest() + 60s); }
+  Deadline settle_deadline() const { return deadline_in(topology.dead_latest() + 60s); }
   /// Returns the events of the current attempt at the case for which `wanted` returns true.
   std::vector<Event> timeline(const std::function<bool(const Event&)>& wanted) const {
-    return events.since(begun, wanted);
+    return events.since(first_event, wanted);
   }
 };
 
@@ -61,13 +63,13 @@ struct Audit {
   When when;
   /// Runs the audit, and records what was checked and found. If the function throws ErrorKind::check or
   /// ErrorKind::timeout, the message also becomes a finding.
-  void (*look)(AuditContext&, AuditResult&);
+  void (*run)(AuditContext&, AuditResult&);
   /// After a case has failed, only a few audits run. This is the position of the audit among them, counted
   /// from 1. With 0, the audit does not run after a failure.
-  int after_failure = 0;
+  int order_after_failure = 0;
   /// True if the audit detects lost or damaged data. Such a finding is never attributed to an earlier failure
   /// of the case.
-  bool of_data = false;
+  bool checks_data = false;
   /// Returns whether the audit applies; null means always. verdict.json lists only the audits that apply.
   bool (*applies)(const AuditContext&) = nullptr;
 };
@@ -75,10 +77,10 @@ struct Audit {
 /// Returns all audits in the order in which they run.
 std::span<const Audit> all_audits();
 /// Returns true if the audit with this name detects lost or damaged data.
-bool is_about_data(const std::string& audit);
+bool is_data_audit(const std::string& audit);
 /// Returns the failure class for a finding of this audit in a case that has already failed. Only data loss is
 /// blamed on the kernel, because other findings may be consequences of the first failure.
-FailureClass late_class(const std::string& audit);
+FailureClass class_after_failure(const std::string& audit);
 
 /// Runs the audits of the teardown phase `when`, and adds their results to the case record and the event log.
 /// Exceptions of ErrorKind::check and ErrorKind::timeout become findings. Other exceptions propagate.
@@ -87,6 +89,6 @@ void run_audits(AuditContext& context, Audit::When when);
 void skip_audits(AuditContext& context, const std::string& reason);
 /// Runs the reduced set of audits for a case that has already failed, without unmounting anything. Call it
 /// with When::mounted and then with When::released. Never throws.
-void run_late_audits(AuditContext& context, Audit::When when);
+void run_audits_after_case_failure(AuditContext& context, Audit::When when);
 
 }  // namespace o2lab

@@ -17,9 +17,9 @@ FailureClass after_a_failed_step(const char* audit) {
   AuditResult result;
   result.name = audit;
   result.findings = {"found"};
-  record.audit(std::move(result), late_class(audit));
+  record.audit(std::move(result), class_after_failure(audit));
   CaseResult out;
-  record.into(out);
+  record.copy_to(out);
   return out.failure;
 }
 
@@ -40,7 +40,7 @@ struct AuditRounds : testing::Test {
 
   std::string listed() const {
     CaseResult result;
-    record.into(result);
+    record.copy_to(result);
     std::string out;
     for (const AuditResult& one : result.audits) out += one.name + " ";
     return out;
@@ -53,8 +53,8 @@ TEST_F(AuditRounds, SkippingListsEachAuditOfNodesAndVolumesOnce) {
   EXPECT_TRUE(once.starts_with("membership_views_agree ")) << once;
   EXPECT_TRUE(once.ends_with("fsck_clean deleted_files_gone ")) << once;
   skip_audits(context, "again");
-  run_late_audits(context, Audit::When::mounted);
-  run_late_audits(context, Audit::When::released);
+  run_audits_after_case_failure(context, Audit::When::mounted);
+  run_audits_after_case_failure(context, Audit::When::released);
   EXPECT_EQ(listed(), once);
   EXPECT_FALSE(record.failed());
 }

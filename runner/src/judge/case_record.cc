@@ -15,7 +15,7 @@ namespace {
 /// Returns whether a kernel report matches an expectation that gives only a text and no ReportKind. The title
 /// of a crash contains a function name, in which "gfs2" or "withdraw" could occur by chance. The title of a
 /// crash must therefore start with `text`.
-bool matches_without_kind(const KernelReport& report, const std::string& text) {
+bool matches_expectation_of_any_report_kind(const KernelReport& report, const std::string& text) {
   const bool is_crash = is_fault(report.kind) && report.kind != ReportKind::ocfs2_error;
   return is_crash ? report.title.starts_with(text) : report.kind < ReportKind::boot;
 }
@@ -24,33 +24,33 @@ bool matches_without_kind(const KernelReport& report, const std::string& text) {
 
 void CaseRecord::reset() {
   const std::lock_guard lock(mutex_);
-  step_.clear();
+  current_step_.clear();
   failure_ = FailureClass::none;
   messages_.clear();
   warnings_.clear();
-  intervals_.clear();
-  schedule_.reset();
+  measured_intervals_.clear();
+  fault_schedule_.reset();
   expected_reports_.clear();
   kernel_reports_.clear();
-  lost_lines_.clear();
-  interrupt_.reset();
-  interrupted_ = false;
-  tolerated_reports_.clear();
-  failing_disks_.clear();
+  dropped_console_line_findings_.clear();
+  kernel_report_abort_error_.reset();
+  interrupted_by_user_ = false;
+  tolerated_kernel_report_texts_.clear();
+  nodes_with_failing_disk_.clear();
   expected_findings_.clear();
   audits_.clear();
-  acked_.clear();
+  files_with_acknowledged_writes_.clear();
 }
 
 void CaseRecord::set_step(const std::string& text) {
   const std::lock_guard lock(mutex_);
-  if (text != step_) step_since_ = Clock::now();
-  step_ = text;
+  if (text != current_step_) step_started_at_ = Clock::now();
+  current_step_ = text;
 }
 
 std::string CaseRecord::step() const {
   const std::lock_guard lock(mutex_);
-  return step_;
+  return current_step_;
 }
 
 void CaseRecord::fail(FailureClass failure, std::string text, const char* file, int line) {
@@ -63,7 +63,7 @@ void CaseRecord::fail(FailureClass failure, std::string text, const char* file, 
 
 void CaseRecord::fail(FailureClass failure, Finding finding) {
   const std::lock_guard lock(mutex_);
-  if (interrupted_) return;
+  if (interrupted_by_user_) return;
   // The first failure decides the class, with two exceptions. A kernel report takes precedence, because other
   // failures often follow from it. Data loss takes precedence over an infrastructure error, which would only
   // cause a retry.
@@ -71,12 +71,12 @@ void CaseRecord::fail(FailureClass failure, Finding finding) {
       (failure_ == FailureClass::infra && finding.of_data))
     failure_ = failure;
   // A finding without a timestamp gets the start time of the case's current step.
-  if (!finding.at) finding.at = step_.empty() ? Clock::now() : step_since_;
-  finding.step = step_;
+  if (!finding.at) finding.at = current_step_.empty() ? Clock::now() : step_started_at_;
+  finding.step = current_step_;
   // The name of the current step is appended to the finding. If the finding has a `legacy_text`, the step is
   // appended there, because `text` already names the step.
   std::string& with_step = finding.legacy_text.empty() ? finding.text : finding.legacy_text;
-  with_step += step_suffix(step_);
+  with_step += step_suffix(current_step_);
   // The same node death may be reported twice: by the code that waited for it, and by FenceOracle::verdict()
   // at the end of the case.
   const bool is_duplicate = std::any_of(messages_.begin(), messages_.end(), [&](const Finding& one) {
@@ -92,17 +92,17 @@ void CaseRecord::warn(Finding warning) {
 
 void CaseRecord::interval(Interval interval) {
   const std::lock_guard lock(mutex_);
-  intervals_.push_back(std::move(interval));
+  measured_intervals_.push_back(std::move(interval));
 }
 
 void CaseRecord::schedule(Schedule schedule) {
   const std::lock_guard lock(mutex_);
-  schedule_ = std::move(schedule);
+  fault_schedule_ = std::move(schedule);
 }
 
 std::optional<Schedule> CaseRecord::schedule() const {
   const std::lock_guard lock(mutex_);
-  return schedule_;
+  return fault_schedule_;
 }
 
 void CaseRecord::expect_report(std::optional<ReportKind> kind, std::string text) {
@@ -112,13 +112,13 @@ void CaseRecord::expect_report(std::optional<ReportKind> kind, std::string text)
 
 void CaseRecord::expect_io_errors(int node) {
   const std::lock_guard lock(mutex_);
-  failing_disks_.insert(node);
+  nodes_with_failing_disk_.insert(node);
 }
 
 bool CaseRecord::report(int node, const KernelReport& report) {
   // This known lockdep false positive of fs/dlm is not recorded. Recording it would make a kernel taint from
   // an unseen report look explained, and the result would show it in place of a later report.
-  if (is_dlm_list_under_srcu(report.text)) return false;
+  if (is_dlm_srcu_false_positive(report.text)) return false;
   {
     const std::lock_guard lock(mutex_);
     if (is_fault(report.kind))
@@ -128,12 +128,13 @@ bool CaseRecord::report(int node, const KernelReport& report) {
       lost.kind = FindingKind::lab;
       lost.nodes = {node};
       lost.at = report.at;
-      lost_lines_.push_back(std::move(lost));
+      dropped_console_line_findings_.push_back(std::move(lost));
       return false;
     }
     ExpectedReport* match = nullptr;
     for (ExpectedReport& expected : expected_reports_)
-      if ((expected.kind ? expected.kind == report.kind : matches_without_kind(report, expected.text)) &&
+      if ((expected.kind ? expected.kind == report.kind
+                         : matches_expectation_of_any_report_kind(report, expected.text)) &&
           contains(report.title, expected.text) && (match == nullptr || match->seen))
         match = &expected;
     if (match != nullptr) {
@@ -142,12 +143,15 @@ bool CaseRecord::report(int node, const KernelReport& report) {
       return false;
     }
     const bool caused_by_disk_fault = report.kind == ReportKind::ocfs2_error &&
-                                      failing_disks_.count(node) > 0 && follows_from_io_errors(report.title);
-    const bool tolerated = caused_by_disk_fault ||
-                           std::any_of(tolerated_reports_.begin(), tolerated_reports_.end(),
-                                       [&](const std::string& text) { return contains(report.text, text); });
-    if (!is_fault(report.kind) || tolerated || interrupted_) return false;
-    if (!interrupt_) interrupt_ = Error(ErrorKind::kernel, fmt::format("node {}: {}", node, report.title));
+                                      nodes_with_failing_disk_.count(node) > 0 &&
+                                      follows_from_io_errors(report.title);
+    const bool tolerated =
+        caused_by_disk_fault ||
+        std::any_of(tolerated_kernel_report_texts_.begin(), tolerated_kernel_report_texts_.end(),
+                    [&](const std::string& text) { return contains(report.text, text); });
+    if (!is_fault(report.kind) || tolerated || interrupted_by_user_) return false;
+    if (!kernel_report_abort_error_)
+      kernel_report_abort_error_ = Error(ErrorKind::kernel, fmt::format("node {}: {}", node, report.title));
   }
   Finding finding{fmt::format("node {}: {}", node, report.title)};
   finding.kind = FindingKind::kernel_report;
@@ -160,32 +164,32 @@ bool CaseRecord::report(int node, const KernelReport& report) {
 
 std::vector<Finding> CaseRecord::lost_lines() const {
   const std::lock_guard lock(mutex_);
-  return lost_lines_;
+  return dropped_console_line_findings_;
 }
 
 void CaseRecord::mark_interrupted() {
   const std::lock_guard lock(mutex_);
-  interrupted_ = interrupted_ || failure_ == FailureClass::none;
+  interrupted_by_user_ = interrupted_by_user_ || failure_ == FailureClass::none;
 }
 
-void CaseRecord::only_note_reports(std::string text) {
+void CaseRecord::tolerate_reports(std::string text) {
   const std::lock_guard lock(mutex_);
-  tolerated_reports_.push_back(std::move(text));
+  tolerated_kernel_report_texts_.push_back(std::move(text));
 }
 
 bool CaseRecord::failed() const {
   const std::lock_guard lock(mutex_);
-  return failure_ != FailureClass::none || interrupted_;
+  return failure_ != FailureClass::none || interrupted_by_user_;
 }
 
 bool CaseRecord::was_interrupted() const {
   const std::lock_guard lock(mutex_);
-  return interrupted_;
+  return interrupted_by_user_;
 }
 
 std::optional<Error> CaseRecord::interrupt_error() const {
   const std::lock_guard lock(mutex_);
-  return interrupt_;
+  return kernel_report_abort_error_;
 }
 
 void CaseRecord::expect_audit(std::string name, std::optional<std::string> text) {
@@ -218,7 +222,7 @@ void CaseRecord::audit(AuditResult result, FailureClass failure_class) {
       unexpected.back().kind = FindingKind::audit;
       unexpected.back().audit = result.name;
       unexpected.back().seen = found;
-      unexpected.back().of_data = is_about_data(result.name) && !is_timeout;
+      unexpected.back().of_data = is_data_audit(result.name) && !is_timeout;
       if (i < result.wrong_since.size()) unexpected.back().at = result.wrong_since[i];
       if (i < result.finding_nodes.size()) unexpected.back().nodes = result.finding_nodes[i];
     }
@@ -233,7 +237,7 @@ void CaseRecord::audit(AuditResult result, FailureClass failure_class) {
   for (Finding& one : unexpected) fail(failure_class, std::move(one));
 }
 
-std::vector<Finding> CaseRecord::missing() const {
+std::vector<Finding> CaseRecord::unmet_expectations() const {
   const std::lock_guard lock(mutex_);
   std::vector<Finding> out;
   const auto add = [&](FindingKind kind, std::string text, const std::string& expected) {
@@ -260,21 +264,21 @@ std::vector<Finding> CaseRecord::missing() const {
 
 void CaseRecord::add_acked(std::shared_ptr<const AckedFile> file) {
   const std::lock_guard lock(mutex_);
-  acked_.push_back(std::move(file));
+  files_with_acknowledged_writes_.push_back(std::move(file));
 }
 
 std::vector<std::shared_ptr<const AckedFile>> CaseRecord::acked() const {
   const std::lock_guard lock(mutex_);
-  return acked_;
+  return files_with_acknowledged_writes_;
 }
 
-void CaseRecord::into(CaseResult& result) const {
+void CaseRecord::copy_to(CaseResult& result) const {
   const std::lock_guard lock(mutex_);
   result.failure = failure_;
   result.messages = messages_;
-  if (interrupted_) result.messages = {{"interrupted", "", 0}};
+  if (interrupted_by_user_) result.messages = {{"interrupted", "", 0}};
   result.warnings = warnings_;
-  result.intervals = intervals_;
+  result.intervals = measured_intervals_;
   result.kernel_reports = kernel_reports_;
   result.audits = audits_;
 }

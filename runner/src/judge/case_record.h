@@ -60,9 +60,9 @@ class CaseRecord {
   void mark_interrupted();
   /// From now on, kernel reports that contain `text` are recorded but do not fail the case. An empty `text`
   /// matches all reports.
-  void only_note_reports(std::string text);
-  //ALIAS /// Name in earlier releases.
-  //ALIAS void only_note_reports(std::string text) { tolerate_reports(std::move(text)); }
+  void tolerate_reports(std::string text);
+  /// Name in earlier releases.
+  void only_note_reports(std::string text) { tolerate_reports(std::move(text)); }
 
   /// Expects the audit `name` to report at least one finding that contains `text`. Without a text, any
   /// finding matches, except a timeout of the audit itself.
@@ -83,14 +83,14 @@ class CaseRecord {
   std::optional<Error> interrupt_error() const;
   /// Returns a finding for each expected audit finding that was not made, and then for each expected kernel
   /// report that never came.
-  std::vector<Finding> missing() const;
-  //ALIAS /// Name in earlier releases.
-  //ALIAS std::vector<Finding> missing() const { return unmet_expectations(); }
+  std::vector<Finding> unmet_expectations() const;
+  /// Name in earlier releases.
+  std::vector<Finding> missing() const { return unmet_expectations(); }
 
   /// Copies the failure class, messages, intervals, kernel reports and audits into `result`.
-  void into(CaseResult& result) const;
-  //ALIAS /// Name in earlier releases.
-  //ALIAS void into(CaseResult& result) const { copy_to(result); }
+  void copy_to(CaseResult& result) const;
+  /// Name in earlier releases.
+  void into(CaseResult& result) const { copy_to(result); }
 
  private:
   struct ExpectedReport {
@@ -99,15 +99,15 @@ class CaseRecord {
     bool seen = false;
   };
   mutable std::mutex mutex_;
-  std::string step_;
-  TimePoint step_since_;
+  std::string current_step_;
+  TimePoint step_started_at_;
   FailureClass failure_ = FailureClass::none;
   std::vector<Finding> messages_, warnings_;
-  std::vector<Interval> intervals_;
-  std::optional<Schedule> schedule_;
+  std::vector<Interval> measured_intervals_;
+  std::optional<Schedule> fault_schedule_;
   std::vector<ExpectedReport> expected_reports_;
   std::vector<CaseKernelReport> kernel_reports_;
-  std::vector<Finding> lost_lines_;
+  std::vector<Finding> dropped_console_line_findings_;
   struct ExpectedFinding {
     std::string audit;
     std::string text;
@@ -116,11 +116,11 @@ class CaseRecord {
   };
   std::vector<ExpectedFinding> expected_findings_;
   std::vector<AuditResult> audits_;
-  std::vector<std::shared_ptr<const AckedFile>> acked_;
-  std::optional<Error> interrupt_;
-  bool interrupted_ = false;
-  std::vector<std::string> tolerated_reports_;
-  std::set<int> failing_disks_;  ///< numbers of the nodes whose disk returns errors
+  std::vector<std::shared_ptr<const AckedFile>> files_with_acknowledged_writes_;
+  std::optional<Error> kernel_report_abort_error_;
+  bool interrupted_by_user_ = false;
+  std::vector<std::string> tolerated_kernel_report_texts_;
+  std::set<int> nodes_with_failing_disk_;  ///< numbers of the nodes whose disk returns errors
 };
 
 /// Combines the record of the running case with the checker of its expected node deaths.

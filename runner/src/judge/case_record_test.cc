@@ -22,7 +22,7 @@ KernelReport report(ReportKind kind, const std::string& title) {
 
 CaseResult result_of(const CaseRecord& record) {
   CaseResult result;
-  record.into(result);
+  record.copy_to(result);
   return result;
 }
 
@@ -92,8 +92,8 @@ TEST(CaseRecord, ExpectedReportMustComeAndDoesNotFailTheCase) {
   record.expect_report(ReportKind::kasan, "use-after-free");
   EXPECT_FALSE(record.report(1, report(ReportKind::warning, "WARNING in o2net_idle_timer")));
   EXPECT_FALSE(record.failed());
-  ASSERT_EQ(record.missing().size(), 1U);
-  EXPECT_EQ(record.missing()[0].expected, "use-after-free");
+  ASSERT_EQ(record.unmet_expectations().size(), 1U);
+  EXPECT_EQ(record.unmet_expectations()[0].expected, "use-after-free");
   // A different warning does not match the expected one.
   EXPECT_TRUE(record.report(1, report(ReportKind::warning, "WARNING in o2hb_thread")));
 }
@@ -102,10 +102,10 @@ TEST(CaseRecord, ReportExpectedByTextAloneExcusesOneKind) {
   CaseRecord record;
   record.expect_report(std::nullopt, "gfs2");
   record.report(1, report(ReportKind::boot, "Linux version 6.12-gfs2"));
-  ASSERT_THAT(record.missing(), SizeIs(1));
-  EXPECT_EQ(record.missing()[0].text, "expected a kernel report with \"gfs2\", but none came");
+  ASSERT_THAT(record.unmet_expectations(), SizeIs(1));
+  EXPECT_EQ(record.unmet_expectations()[0].text, "expected a kernel report with \"gfs2\", but none came");
   EXPECT_FALSE(record.report(1, report(ReportKind::ocfs2_error, "gfs2: about to withdraw this file system")));
-  EXPECT_THAT(record.missing(), IsEmpty());
+  EXPECT_THAT(record.unmet_expectations(), IsEmpty());
   EXPECT_TRUE(record.report(1, report(ReportKind::oops, "NULL pointer dereference in gfs2_llseek")));
 }
 
@@ -161,9 +161,9 @@ TEST(CaseRecord, EachExpectedReportMatchesOneReport) {
   record.expect_report(ReportKind::panic, "sysrq");
   const KernelReport panic = report(ReportKind::panic, "panic: sysrq triggered crash");
   EXPECT_FALSE(record.report(1, panic));
-  EXPECT_EQ(record.missing().size(), 1U);
+  EXPECT_EQ(record.unmet_expectations().size(), 1U);
   EXPECT_FALSE(record.report(2, panic));
-  EXPECT_THAT(record.missing(), IsEmpty());
+  EXPECT_THAT(record.unmet_expectations(), IsEmpty());
 }
 
 TEST(CaseRecord, KernelReportOutranksOtherFailures) {
@@ -209,7 +209,7 @@ TEST(CaseRecord, FailureBeforeAnInterruptionCounts) {
 
 TEST(CaseRecord, ToleratedReportIsRecordedButDoesNotFailTheCase) {
   CaseRecord record;
-  record.only_note_reports("o2dlm_lock");
+  record.tolerate_reports("o2dlm_lock");
   EXPECT_FALSE(record.report(3, report(ReportKind::bug, "BUG o2dlm_lockname: objects remaining")));
   EXPECT_FALSE(record.failed());
   EXPECT_FALSE(record.interrupt_error());

@@ -13,7 +13,7 @@ namespace {
 
 /// The nodes may lag behind the accelerated lab clock by this much without affecting a verdict, because the
 /// time limits of cases include a margin for busy hosts.
-constexpr Duration kToleratedDelay = 300ms;
+constexpr Duration kMaxHarmlessClockLag = 300ms;
 
 /// Returns true if the panic was caused by a timeout or was requested.
 bool is_timeout_panic(const std::string& title) {
@@ -34,42 +34,44 @@ bool shows_kernel_bug(const CaseKernelReport& report) {
 
 /// Returns true if the report failed the case. The result also stores reports that the case provoked on
 /// purpose.
-bool failed_the_case(const CaseResult& result, const CaseKernelReport& report) {
+bool report_caused_case_failure(const CaseResult& result, const CaseKernelReport& report) {
   return std::any_of(result.messages.begin(), result.messages.end(), [&](const Finding& finding) {
     return finding.kind == FindingKind::kernel_report && finding.seen == report.title;
   });
 }
 
 /// True for kernel reports that a slow node cannot cause.
-bool is_independent_of_clock(const CaseResult& result, const CaseKernelReport& report) {
+bool cannot_be_caused_by_slow_node(const CaseResult& result, const CaseKernelReport& report) {
   return shows_kernel_bug(report) ||
-         (failed_the_case(result, report) &&
+         (report_caused_case_failure(result, report) &&
           (report.kind == "ocfs2_error" || (report.kind == "panic" && !is_timeout_panic(report.title))));
 }
 
 }  // namespace
 
-bool reports_kernel_fault(const CaseResult& result) {
+bool has_definite_kernel_bug_report(const CaseResult& result) {
   return std::any_of(result.kernel_reports.begin(), result.kernel_reports.end(),
                      [&](const CaseKernelReport& report) {
-                       return shows_kernel_bug(report) && failed_the_case(result, report);
+                       return shows_kernel_bug(report) && report_caused_case_failure(result, report);
                      });
 }
 
-Duration behind(const LabClock* clock, Accel accel, Duration cpu) {
+Duration total_clock_lag(const LabClock* clock, Accel accel, Duration cpu) {
   if (clock == nullptr) return Duration::zero();
   // With KVM, QEMU cannot see when a vCPU is idle. The lab clock therefore also runs faster while the guest
   // computes, and that extra time counts as lag.
-  return clock->behind() + (accel == Accel::kvm ? cpu * (clock->pace().busy - 1) : Duration::zero());
+  return clock->total_lag() +
+         (accel == Accel::kvm ? cpu * (clock->clock_speed().busy_factor - 1) : Duration::zero());
 }
 
-std::string doubt_of_clock(const CaseResult& result, Pace pace, Duration lag) {
+std::string clock_lag_reason(const CaseResult& result, ClockSpeed pace, Duration lag) {
   const bool failed = result.verdict == Verdict::fail || result.verdict == Verdict::error;
-  if (!failed || pace.real() || lag < kToleratedDelay ||
+  if (!failed || pace.is_real_time() || lag < kMaxHarmlessClockLag ||
       std::any_of(result.messages.begin(), result.messages.end(),
                   [](const Finding& finding) { return finding.of_data; }) ||
-      std::any_of(result.kernel_reports.begin(), result.kernel_reports.end(),
-                  [&](const CaseKernelReport& report) { return is_independent_of_clock(result, report); }))
+      std::any_of(
+          result.kernel_reports.begin(), result.kernel_reports.end(),
+          [&](const CaseKernelReport& report) { return cannot_be_caused_by_slow_node(result, report); }))
     return {};
   return fmt::format("with --clock {}, its nodes were {} late in total: {}", text_of(pace), human(lag),
                      result.reason());

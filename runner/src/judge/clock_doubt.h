@@ -14,13 +14,13 @@ namespace o2lab {
 /// Returns the reason why a failure is inconclusive until the case is repeated on a slower clock: the nodes
 /// lagged behind the lab clock by `lag`, which may have caused the failure. Returns an empty string if the
 /// verdict is valid.
-std::string doubt_of_clock(const CaseResult& result, Pace pace, Duration lag);
+std::string clock_lag_reason(const CaseResult& result, ClockSpeed pace, Duration lag);
 
 /// Returns true if the case was failed by a kernel report that neither slow nodes nor a lost disk can cause.
-bool reports_kernel_fault(const CaseResult& result);
+bool has_definite_kernel_bug_report(const CaseResult& result);
 
 /// Returns the total time by which the nodes have lagged behind the lab clock so far. `cpu` is the CPU time
 /// that they used. `clock` is null when the lab runs in real time.
-Duration behind(const LabClock* clock, Accel accel, Duration cpu);
+Duration total_clock_lag(const LabClock* clock, Accel accel, Duration cpu);
 
 }  // namespace o2lab

@@ -20,32 +20,32 @@ CaseResult late_fence() {
 }
 
 TEST(ClockDoubt, FailureOfLaggingNodesIsInconclusive) {
-  EXPECT_THAT(doubt_of_clock(late_fence(), {8, 8}, 12s),
+  EXPECT_THAT(clock_lag_reason(late_fence(), {8, 8}, 12s),
               testing::AllOf(testing::HasSubstr("--clock 8"), testing::HasSubstr("12.00 s"),
                              testing::HasSubstr("21 s to its reset")));
-  EXPECT_EQ(doubt_of_clock(late_fence(), {8, 8}, 10ms), "");
-  EXPECT_EQ(doubt_of_clock(late_fence(), {}, 12s), "");
+  EXPECT_EQ(clock_lag_reason(late_fence(), {8, 8}, 10ms), "");
+  EXPECT_EQ(clock_lag_reason(late_fence(), {}, 12s), "");
 }
 
 TEST(ClockDoubt, CpuTimeOfKvmNodesCountsAsLagOnAFastClock) {
   const TemporaryDir dir(fs::temp_directory_path());
   with_own_clock([&] {
     const LabClock clock(dir.path() / "clock", {4, 4}, 0);
-    EXPECT_EQ(behind(&clock, Accel::kvm, 2s), 6s);
-    EXPECT_EQ(behind(&clock, Accel::tcg, 2s), 0s);
-    EXPECT_EQ(behind(nullptr, Accel::kvm, 2s), 0s);
+    EXPECT_EQ(total_clock_lag(&clock, Accel::kvm, 2s), 6s);
+    EXPECT_EQ(total_clock_lag(&clock, Accel::tcg, 2s), 0s);
+    EXPECT_EQ(total_clock_lag(nullptr, Accel::kvm, 2s), 0s);
   });
 }
 
 TEST(ClockDoubt, TrustsReportsThatAreIndependentOfTheClock) {
   CaseResult result = late_fence();
   result.kernel_reports = {{1, {}, "hung_task", "", ""}};
-  EXPECT_NE(doubt_of_clock(result, {8, 8}, 12s), "");
+  EXPECT_NE(clock_lag_reason(result, {8, 8}, 12s), "");
   result.kernel_reports.push_back({2, {}, "kasan", "", ""});
-  EXPECT_EQ(doubt_of_clock(result, {8, 8}, 12s), "");
+  EXPECT_EQ(clock_lag_reason(result, {8, 8}, 12s), "");
   result = late_fence();
   result.verdict = Verdict::pass;
-  EXPECT_EQ(doubt_of_clock(result, {8, 8}, 12s), "");
+  EXPECT_EQ(clock_lag_reason(result, {8, 8}, 12s), "");
 }
 
 TEST(ClockDoubt, TrustsLostData) {
@@ -59,8 +59,8 @@ TEST(ClockDoubt, TrustsLostData) {
     record.audit(audit);
     CaseResult result;
     result.verdict = Verdict::fail;
-    record.into(result);
-    return doubt_of_clock(result, {8, 8}, 12s);
+    record.copy_to(result);
+    return clock_lag_reason(result, {8, 8}, 12s);
   };
   for (const char* name :
        {"acknowledged_writes_present", "same_content_on_every_node", "fsck_clean", "deleted_files_gone"}) {
@@ -79,14 +79,14 @@ TEST(ClockDoubt, TrustsPanicsThatNoTimeoutExplains) {
     record.report(2, report);
     CaseResult result;
     result.verdict = Verdict::fail;
-    record.into(result);
-    return doubt_of_clock(result, {8, 8}, 12s);
+    record.copy_to(result);
+    return clock_lag_reason(result, {8, 8}, 12s);
   };
   EXPECT_EQ(panicked("panic: stack-protector: Kernel stack is corrupted in: dlm_new_lockres"), "");
   EXPECT_NE(panicked("panic: softlockup: hung tasks"), "");
   CaseResult provoked = late_fence();
   provoked.kernel_reports = {{2, {}, "panic", "panic: panic forced after error", ""}};
-  EXPECT_NE(doubt_of_clock(provoked, {8, 8}, 12s), "") << "the case expected this panic";
+  EXPECT_NE(clock_lag_reason(provoked, {8, 8}, 12s), "") << "the case expected this panic";
 }
 
 }  // namespace clock_doubt_test

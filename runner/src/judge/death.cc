@@ -14,7 +14,7 @@ const KernelReport* last_report_of_kind(const NodeGone& gone, ReportKind kind) {
 }
 
 /// Returns the cause of death that the host observes when a node obeys this sbd message.
-Cause death_caused_by(SbdMessage::Kind kind) {
+Cause death_cause_for_sbd_message(SbdMessage::Kind kind) {
   switch (kind) {
     case SbdMessage::Kind::reset:
       return Cause::guest_reboot;
@@ -31,7 +31,7 @@ Cause death_caused_by(SbdMessage::Kind kind) {
 
 }  // namespace
 
-Death death_of(const NodeGone& gone) {
+Death classify_node_death(const NodeGone& gone) {
   Death death{gone.node, gone.at, Cause::unknown,
               gone.last_line.empty() ? "no console output" : gone.last_line};
   // A node that fences itself prints the reason first. That reason takes precedence over the panic that
@@ -72,15 +72,15 @@ Death death_of(const NodeGone& gone) {
   return death;
 }
 
-Death death_of(const NodeGone& gone, TimePoint since,
-               const std::function<std::vector<SbdMessage>()>& messages) {
-  Death death = death_of(gone);
+Death classify_node_death(const NodeGone& gone, TimePoint since,
+                          const std::function<std::vector<SbdMessage>()>& messages) {
+  Death death = classify_node_death(gone);
   const bool self_inflicted = death.cause == Cause::guest_reboot || death.cause == Cause::guest_power_off ||
                               death.cause == Cause::panic;
   if (!self_inflicted) return death;
   for (const SbdMessage& message : messages())
-    if (message.to == gone.node && death_caused_by(message.kind) == death.cause && message.read &&
-        *message.read >= since && *message.read <= gone.at) {
+    if (message.to == gone.node && death_cause_for_sbd_message(message.kind) == death.cause &&
+        message.first_read_at && *message.first_read_at >= since && *message.first_read_at <= gone.at) {
       death.cause = Cause::poison_pill;
       death.detail =
           fmt::format("it had read the sbd message \"{}\" from node {}", name_of(message.kind), message.from);

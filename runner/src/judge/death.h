@@ -13,13 +13,13 @@ namespace o2lab {
 
 /// Determines why a node stopped, from its last kernel messages and from whether the host or a watchdog
 /// stopped it.
-Death death_of(const NodeGone& gone);
+Death classify_node_death(const NodeGone& gone);
 
 /// Determines why a node stopped, and also recognises fencing by sbd. If a node restarts, powers off or
 /// panics by itself after reading a matching sbd message, that message is the cause. `since` is the node's
 /// power-on time. The callback `messages` returns the sbd messages, and is called only if the node stopped by
 /// itself.
-Death death_of(const NodeGone& gone, TimePoint since,
-               const std::function<std::vector<SbdMessage>()>& messages);
+Death classify_node_death(const NodeGone& gone, TimePoint since,
+                          const std::function<std::vector<SbdMessage>()>& messages);
 
 }  // namespace o2lab

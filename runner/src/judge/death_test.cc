@@ -20,35 +20,39 @@ NodeGone gone(std::vector<KernelReport> reports, bool by_host = false) {
 }
 
 TEST(Death, FenceHasTheLastReasonBeforeIt) {
+  EXPECT_EQ(classify_node_death(
+                gone({report(ReportKind::o2hb_write_timeout, 1), report(ReportKind::ocfs2_fence, 2)}))
+                .cause,
+            Cause::disk_timeout);
   EXPECT_EQ(
-      death_of(gone({report(ReportKind::o2hb_write_timeout, 1), report(ReportKind::ocfs2_fence, 2)})).cause,
-      Cause::disk_timeout);
-  EXPECT_EQ(
-      death_of(gone({report(ReportKind::quorum_decision, 1), report(ReportKind::ocfs2_fence, 2)})).cause,
+      classify_node_death(gone({report(ReportKind::quorum_decision, 1), report(ReportKind::ocfs2_fence, 2)}))
+          .cause,
       Cause::quorum);
   // An earlier quorum decision not to fence must not turn a disk timeout into a quorum fence.
-  EXPECT_EQ(death_of(gone({report(ReportKind::quorum_decision, 1), report(ReportKind::o2hb_write_timeout, 5),
-                           report(ReportKind::ocfs2_fence, 6)}))
+  EXPECT_EQ(classify_node_death(
+                gone({report(ReportKind::quorum_decision, 1), report(ReportKind::o2hb_write_timeout, 5),
+                      report(ReportKind::ocfs2_fence, 6)}))
                 .cause,
             Cause::disk_timeout);
 }
 
 TEST(Death, FenceForRemovedOwnLink) {
-  EXPECT_EQ(death_of(gone({report(ReportKind::quorum_decision, 1), report(ReportKind::own_link_removed, 2),
-                           report(ReportKind::ocfs2_fence, 3)}))
-                .cause,
-            Cause::own_link);
+  EXPECT_EQ(
+      classify_node_death(gone({report(ReportKind::quorum_decision, 1),
+                                report(ReportKind::own_link_removed, 2), report(ReportKind::ocfs2_fence, 3)}))
+          .cause,
+      Cause::own_link);
 }
 
 TEST(Death, FenceByPanicIsAFence) {
-  EXPECT_EQ(
-      death_of(gone({report(ReportKind::o2hb_write_timeout, 1), report(ReportKind::ocfs2_fence, 2, true)}))
-          .cause,
-      Cause::disk_timeout);
+  EXPECT_EQ(classify_node_death(
+                gone({report(ReportKind::o2hb_write_timeout, 1), report(ReportKind::ocfs2_fence, 2, true)}))
+                .cause,
+            Cause::disk_timeout);
 }
 
 TEST(Death, FenceWithoutReasonIsUnknown) {
-  EXPECT_EQ(death_of(gone({report(ReportKind::ocfs2_fence, 2)})).cause, Cause::unknown);
+  EXPECT_EQ(classify_node_death(gone({report(ReportKind::ocfs2_fence, 2)})).cause, Cause::unknown);
 }
 
 /// A message from node 1 to `to`, and when `to` read it.
@@ -57,8 +61,8 @@ SbdMessage pill(int to, SbdMessage::Kind kind, std::optional<int64_t> read) {
 }
 
 Cause cause_with(ReportKind said, const SbdMessage& message, int64_t since = 0) {
-  return death_of(gone({report(said, 1, said == ReportKind::panic)}), from_ns(since),
-                  [&] { return std::vector{message}; })
+  return classify_node_death(gone({report(said, 1, said == ReportKind::panic)}), from_ns(since),
+                             [&] { return std::vector{message}; })
       .cause;
 }
 
@@ -86,17 +90,18 @@ TEST(Death, ReadsSbdMessagesOnlyIfNeeded) {
     asked = true;
     return std::vector{pill(2, SbdMessage::Kind::reset, 4)};
   };
-  EXPECT_EQ(death_of(gone({}, true), {}, messages).cause, Cause::host_power);
-  EXPECT_EQ(death_of(gone({report(ReportKind::ocfs2_fence, 2)}), {}, messages).cause, Cause::unknown);
+  EXPECT_EQ(classify_node_death(gone({}, true), {}, messages).cause, Cause::host_power);
+  EXPECT_EQ(classify_node_death(gone({report(ReportKind::ocfs2_fence, 2)}), {}, messages).cause,
+            Cause::unknown);
   EXPECT_FALSE(asked);
 }
 
 TEST(Death, CausesWithoutAFence) {
-  EXPECT_EQ(death_of(gone({report(ReportKind::panic, 1, true)})).cause, Cause::panic);
-  EXPECT_EQ(death_of(gone({}, true)).cause, Cause::host_power);
-  EXPECT_EQ(death_of(gone({report(ReportKind::restart, 1)})).cause, Cause::guest_reboot);
-  EXPECT_EQ(death_of(gone({report(ReportKind::power_down, 1)})).cause, Cause::guest_power_off);
-  const Death death = death_of(gone({}));
+  EXPECT_EQ(classify_node_death(gone({report(ReportKind::panic, 1, true)})).cause, Cause::panic);
+  EXPECT_EQ(classify_node_death(gone({}, true)).cause, Cause::host_power);
+  EXPECT_EQ(classify_node_death(gone({report(ReportKind::restart, 1)})).cause, Cause::guest_reboot);
+  EXPECT_EQ(classify_node_death(gone({report(ReportKind::power_down, 1)})).cause, Cause::guest_power_off);
+  const Death death = classify_node_death(gone({}));
   EXPECT_EQ(death.cause, Cause::unknown);
   EXPECT_EQ(death.detail, "last words");
 }
@@ -104,9 +109,9 @@ TEST(Death, CausesWithoutAFence) {
 TEST(Death, WatchdogOutranksKernelReportsButNotPowerCut) {
   NodeGone fired = gone({report(ReportKind::oops, 1, true)});
   fired.by_watchdog = true;
-  EXPECT_EQ(death_of(fired).cause, Cause::watchdog);
+  EXPECT_EQ(classify_node_death(fired).cause, Cause::watchdog);
   fired.by_host = true;
-  EXPECT_EQ(death_of(fired).cause, Cause::host_power);
+  EXPECT_EQ(classify_node_death(fired).cause, Cause::host_power);
 }
 
 }  // namespace death_test

@@ -9,7 +9,8 @@
 
 namespace o2lab {
 
-DiskRecord read_disk_record(const fs::path& dir, int nodes, int volumes, std::vector<std::string>& gaps) {
+DiskRecord read_disk_request_logs(const fs::path& dir, int nodes, int volumes,
+                                  std::vector<std::string>& gaps) {
   DiskRecord record;
   for (int volume = 0; volume < volumes; ++volume)
     for (int node = 1; node <= nodes; ++node) {
@@ -24,11 +25,11 @@ DiskRecord read_disk_record(const fs::path& dir, int nodes, int volumes, std::ve
   return record;
 }
 
-std::vector<std::string> heartbeats_without_writes(const std::vector<Event>& timeline,
-                                                   const DiskRecord& record) {
+std::vector<std::string> heartbeats_missing_from_disk_log(const std::vector<Event>& timeline,
+                                                          const DiskRecord& record) {
   std::set<std::pair<int, int>> heartbeating;
   for (const Event& event : timeline)
-    if (const auto volume = volume_of_beat(event))
+    if (const auto volume = volume_of_heartbeat_event(event))
       if (event.fields.value("errno", "0") == "0") heartbeating.emplace(event.node, *volume);
   std::vector<std::string> out;
   for (const auto& path : heartbeating) {
@@ -41,17 +42,17 @@ std::vector<std::string> heartbeats_without_writes(const std::vector<Event>& tim
   return out;
 }
 
-int volume_of_minor(int minor) {
+int volume_of_device_minor(int minor) {
   constexpr int kMinorsPerDisk = 16;  // SD_MINORS in drivers/scsi/sd.h
   return minor / kMinorsPerDisk;
 }
 
-std::optional<int> volume_of_beat(const Event& event) {
+std::optional<int> volume_of_heartbeat_event(const Event& event) {
   if (!event.is(event_type::kHeartbeat)) return std::nullopt;
   const std::string device = event.fields.value("dev", "");
   const size_t colon = device.find(':');
   if (colon == std::string::npos) return std::nullopt;
-  return volume_of_minor(std::atoi(device.c_str() + colon + 1));
+  return volume_of_device_minor(std::atoi(device.c_str() + colon + 1));
 }
 
 }  // namespace o2lab

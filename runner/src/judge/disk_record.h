@@ -20,18 +20,19 @@ using DiskRecord = std::map<std::pair<int, int>, std::vector<DiskRequest>>;
 /// Reads the disk request logs in `dir`, for nodes 1 to `nodes` and the first `volumes` volumes. Adds to
 /// `gaps` a message for each log that is missing, was cut off at its size limit or has unreadable lines.
 /// Throws ErrorKind::infra if a log cannot be read at all.
-DiskRecord read_disk_record(const fs::path& dir, int nodes, int volumes, std::vector<std::string>& gaps);
+DiskRecord read_disk_request_logs(const fs::path& dir, int nodes, int volumes,
+                                  std::vector<std::string>& gaps);
 
 /// Checks the disk request logs for completeness. Returns a message for each node whose kernel traced
 /// successful heartbeat writes to a volume (tracepoint o2hb_beat), although the log has no write by that
 /// node.
-std::vector<std::string> heartbeats_without_writes(const std::vector<Event>& timeline,
-                                                   const DiskRecord& record);
+std::vector<std::string> heartbeats_missing_from_disk_log(const std::vector<Event>& timeline,
+                                                          const DiskRecord& record);
 
 /// Maps the minor number of a disk or partition to its volume: shared0 is sda, volume 0.
-int volume_of_minor(int minor);
+int volume_of_device_minor(int minor);
 
 /// Returns the number of the volume that an o2hb_beat trace event refers to, or nullopt for any other event.
-std::optional<int> volume_of_beat(const Event& event);
+std::optional<int> volume_of_heartbeat_event(const Event& event);
 
 }  // namespace o2lab

@@ -16,7 +16,7 @@ TEST(DiskRecord, ReadsAllPathsAndReportsGaps) {
   write_file(dir / disk_log_name(1, 0), "10 ready\n11 1.1 write 0 512 data=61\n12 1.1 done\n13 rubbish\n");
   write_file(dir / disk_log_name(2, 1), "10 ready\n11 1.1 read 0 512\n12 full\n");
   std::vector<std::string> gaps;
-  const DiskRecord record = read_disk_record(dir, 2, 2, gaps);
+  const DiskRecord record = read_disk_request_logs(dir, 2, 2, gaps);
   fs::remove_all(dir);
   EXPECT_EQ(record.size(), 4U) << "including two without requests";
   EXPECT_EQ(record.at({1, 0}).size(), 1U);
@@ -35,7 +35,7 @@ TEST(DiskRecord, ReportsHeartbeatsWithoutWrites) {
   write.kind = DiskRequest::Kind::write;
   DiskRecord record{{{1, 0}, {write}}, {{2, 0}, {DiskRequest()}}};
   EXPECT_THAT(
-      heartbeats_without_writes(
+      heartbeats_missing_from_disk_log(
           {beat(1, "8:0", "0"), beat(2, "8:0", "0"), beat(1, "8:16", "0"), beat(3, "8:0", "-5")}, record),
       testing::ElementsAre("node1 reported heartbeats on shared1, but disk1-node1.log has no writes by it",
                            "node2 reported heartbeats on shared0, but disk-node2.log has no writes by it"));

@@ -31,7 +31,7 @@ class Timeline {
     return add(node, "console", "line", {{"text", "[   51.234567] dlm: volume0: " + text}});
   }
   const std::vector<Event>& events() const { return events_; }
-  std::vector<std::string> findings() const { return audit_fence_before_locks(events_).findings; }
+  std::vector<std::string> findings() const { return audit_fence_before_lock_recovery(events_).findings; }
 
  private:
   Timeline& add(int node, const char* source, const char* kind, nlohmann::json fields) {
@@ -63,9 +63,9 @@ TEST(FenceBeforeLocks, PoisonPillConfirmsAFenceAfterMsgwaitIfTheNodeStopped) {
 }
 
 TEST(FenceBeforeLocks, ANodeThatLeavesNeedsNoFence) {
-  EXPECT_THAT(
-      evictions_of(Timeline().logs(3, "leaving the lockspace group...").logs(1, "remove member 3").events()),
-      IsEmpty());
+  EXPECT_THAT(find_lockspace_evictions(
+                  Timeline().logs(3, "leaving the lockspace group...").logs(1, "remove member 3").events()),
+              IsEmpty());
 }
 
 TEST(FenceBeforeLocks, IgnoresEventsFromBeforeANodeRejoined) {
@@ -94,13 +94,14 @@ TEST(FenceBeforeLocks, IgnoresTextAfterTheMemberNumber) {
 }
 
 TEST(FenceBeforeLocks, DoesNotPassAfterADeathWithoutAnEviction) {
-  const AuditResult silent = audit_fence_before_locks(Timeline().ends(3).fenced(3).events());
+  const AuditResult silent = audit_fence_before_lock_recovery(Timeline().ends(3).fenced(3).events());
   EXPECT_EQ(silent.outcome, AuditResult::Outcome::skip);
   EXPECT_THAT(silent.looked_at, testing::HasSubstr("the death of node3 is not judged"));
   Timeline twice;
   twice.ends(3).fenced(3).logs(1, "remove member 3");
-  EXPECT_EQ(audit_fence_before_locks(twice.events()).outcome, AuditResult::Outcome::pass);
-  EXPECT_EQ(audit_fence_before_locks(twice.boots(3).ends(3).events()).outcome, AuditResult::Outcome::skip);
+  EXPECT_EQ(audit_fence_before_lock_recovery(twice.events()).outcome, AuditResult::Outcome::pass);
+  EXPECT_EQ(audit_fence_before_lock_recovery(twice.boots(3).ends(3).events()).outcome,
+            AuditResult::Outcome::skip);
 }
 
 TEST(FenceBeforeLocks, ReportsARecoveryWhoseRemovalIsNotLogged) {
@@ -120,10 +121,11 @@ TEST(FenceBeforeLocks, ReportsARecoveryWhoseRemovalIsNotLogged) {
 TEST(DeathOnDlm, DeathIsDetectedAtRemovalAndRecoveredWithTheLockspace) {
   Timeline timeline;
   timeline.ends(3).fenced(3).logs(1, "remove member 3").logs(1, "dlm_recover 5 generation 4 done: 264 ms");
-  const std::vector<DeathTimes> deaths = deaths_of(timeline.events(), TimePoint(), TimePoint(1h));
+  const std::vector<FailoverTiming> deaths =
+      measure_failover_timings(timeline.events(), TimePoint(), TimePoint(1h));
   ASSERT_EQ(deaths.size(), 1U);
-  EXPECT_EQ(deaths[0].detected, 10s);
-  EXPECT_EQ(deaths[0].recovered, 15s);
+  EXPECT_EQ(deaths[0].time_to_detection, 10s);
+  EXPECT_EQ(deaths[0].time_to_recovery, 15s);
 }
 
 }  // namespace dlm_audit_test

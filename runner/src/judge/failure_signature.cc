@@ -15,7 +15,7 @@ namespace {
 
 /// Returns the title of the kernel report that failed the case. The result may also contain reports that the
 /// case expected or tolerated.
-std::string failing_report(const CaseResult& result) {
+std::string title_of_fatal_kernel_report(const CaseResult& result) {
   if (result.failure != FailureClass::kernel) return {};
   for (const Finding& finding : findings_of(result))
     if (finding.kind == FindingKind::kernel_report) return mask_numbers(finding.seen);
@@ -27,7 +27,7 @@ std::string failing_report(const CaseResult& result) {
 FailureSignature signature_of(const CaseResult& result) {
   FailureSignature out;
   out.failure = name_of(result.failure);
-  out.report = failing_report(result);
+  out.report = title_of_fatal_kernel_report(result);
   for (const Finding& finding : failures_of(result))
     if (FindingId id = id_of(finding); std::ranges::count(out.findings, id) == 0)
       out.findings.push_back(std::move(id));
@@ -44,7 +44,7 @@ FailureSignature signature_of(const CaseResult& result) {
   return out;
 }
 
-bool shows_failure(const FailureSignature& seen, const FailureSignature& sought) {
+bool matches_failure_signature(const FailureSignature& seen, const FailureSignature& sought) {
   if (!seen.findings.empty() && !sought.findings.empty()) {
     const FindingId& main = sought.findings.front();
     return std::ranges::any_of(seen.findings, [&](const FindingId& id) {
@@ -56,13 +56,13 @@ bool shows_failure(const FailureSignature& seen, const FailureSignature& sought)
   return seen.text == sought.text;
 }
 
-FailureSignature with_any_text(FailureSignature signature) {
+FailureSignature match_by_source_location_only(FailureSignature signature) {
   for (FindingId& id : signature.findings)
     if (id.kind == FindingKind::check && !id.place.empty()) id.what.clear();
   return signature;
 }
 
-std::string words(const FailureSignature& signature) {
+std::string signature_text(const FailureSignature& signature) {
   return fmt::format("{}: {}", signature.failure,
                      signature.report.empty() ? signature.text : signature.report);
 }
@@ -87,7 +87,7 @@ ReportFingerprint fingerprint_of(const CaseKernelReport& report) {
   // Mask small numbers (nodes, pids, CPUs) as well: the same report may come from any of them.
   static const Pattern number(R"(\b[0-9]+\b)");
   return {number.replace_all(mask_numbers(report.title), "#"),
-          telling_frames(report.text, ReportFingerprint::most_frames)};
+          significant_frames(report.text, ReportFingerprint::max_frames)};
 }
 
 bool is_same_report(const ReportFingerprint& one, const ReportFingerprint& other) {

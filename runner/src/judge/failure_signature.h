@@ -28,13 +28,13 @@ FailureSignature signature_of(const CaseResult& result);
 /// Returns true if the failure `seen` includes the main finding of the failure `sought`. A main finding with
 /// an empty FindingId::what matches every finding at its source location. Signatures without findings are
 /// compared by failure class, and by kernel report or text.
-bool shows_failure(const FailureSignature& seen, const FailureSignature& sought);
+bool matches_failure_signature(const FailureSignature& seen, const FailureSignature& sought);
 
 /// Returns a copy of the signature that matches a failed check by its source location alone.
-FailureSignature with_any_text(FailureSignature signature);
+FailureSignature match_by_source_location_only(FailureSignature signature);
 
 /// Returns the signature as text, such as "KERNEL: WARNING in o2net_process_message".
-std::string words(const FailureSignature& signature);
+std::string signature_text(const FailureSignature& signature);
 
 void to_json(nlohmann::json& out, const FailureSignature& signature);
 void from_json(const nlohmann::json& in, FailureSignature& signature);
@@ -42,7 +42,7 @@ void from_json(const nlohmann::json& in, FailureSignature& signature);
 /// Identifies a kernel report, to recognise it in other cases, runs and on other nodes: its title without
 /// numbers, and the first meaningful functions of its stack trace.
 struct ReportFingerprint {
-  static constexpr size_t most_frames = 3;
+  static constexpr size_t max_frames = 3;
 
   std::string title;
   /// function names of the stack trace, innermost first; empty if there is no trace

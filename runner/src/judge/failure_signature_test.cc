@@ -20,7 +20,7 @@ CaseResult failed(FailureClass failure, const std::string& text, const std::stri
 }
 
 bool same(const CaseResult& one, const CaseResult& other) {
-  return shows_failure(signature_of(one), signature_of(other));
+  return matches_failure_signature(signature_of(one), signature_of(other));
 }
 
 TEST(FailureSignature, IgnoresNumbersAndLastSeenState) {
@@ -92,8 +92,10 @@ TEST(FailureSignature, MatchesAFindingThatIsNotTheFirst) {
 
 TEST(FailureSignature, SignatureOfAnEarlierReleaseIsComparedByText) {
   const auto stored = R"({"class": "TIMEOUT", "text": "waited # s for node2 to mount", "report": ""})"_json;
-  EXPECT_TRUE(shows_failure(signature_of(recorded("A.a", record_timeout)), stored.get<FailureSignature>()));
-  EXPECT_FALSE(shows_failure(signature_of(recorded("A.a", record_kasan)), stored.get<FailureSignature>()));
+  EXPECT_TRUE(matches_failure_signature(signature_of(recorded("A.a", record_timeout)),
+                                        stored.get<FailureSignature>()));
+  EXPECT_FALSE(
+      matches_failure_signature(signature_of(recorded("A.a", record_kasan)), stored.get<FailureSignature>()));
 }
 
 TEST(FailureSignature, SurvivesJson) {

@@ -43,30 +43,30 @@ std::map<int, PowerHistory> power_histories(const std::vector<Event>& timeline) 
   return histories;
 }
 
-struct Replay {
+struct JournalReplayStart {
   bool begins = false;
   int dead = 0;
   int volume = 0;
 };
 
-std::optional<Replay> replay_of(const Event& event) {
+std::optional<JournalReplayStart> parse_journal_replay_start(const Event& event) {
   if (!event.is(event_type::kConsoleLine)) return std::nullopt;
   const std::string text = event.fields.value("text", "");
   const size_t at = text.find(" replay journal (node ");
   if (at == std::string::npos) return std::nullopt;
-  Replay replay;
+  JournalReplayStart replay;
   replay.begins = contains(text, "Begin replay journal");
   int major = 0;
   int minor = 0;
   if (std::sscanf(text.c_str() + at, " replay journal (node %d, slot %*d) on device (%d,%d)", &replay.dead,
                   &major, &minor) != 3)
     return std::nullopt;
-  replay.volume = volume_of_minor(minor);
+  replay.volume = volume_of_device_minor(minor);
   return replay;
 }
 
 /// Parses a console line about a mount or unmount. Returns the volume, and true for a mount.
-std::optional<std::pair<int, bool>> mount_change(const Event& event) {
+std::optional<std::pair<int, bool>> parse_mount_or_unmount_event(const Event& event) {
   if (!event.is(event_type::kConsoleLine)) return std::nullopt;
   const std::string text = event.fields.value("text", "");
   for (const bool mounts : {true, false}) {
@@ -74,7 +74,7 @@ std::optional<std::pair<int, bool>> mount_change(const Event& event) {
     int minor = 0;
     if (const size_t at = text.find(what);
         at != std::string::npos && std::sscanf(text.c_str() + at + what.size(), "%*d,%d)", &minor) == 1)
-      return std::pair(volume_of_minor(minor), mounts);
+      return std::pair(volume_of_device_minor(minor), mounts);
   }
   return std::nullopt;
 }
@@ -94,41 +94,43 @@ std::optional<TimePoint> declared_down_at(const std::vector<Event>& timeline, in
 
 /// Returns the recoveries of fs/dlm. They begin when the locks of a node are released, before any journal
 /// replay.
-std::vector<Recovery> recoveries_by_dlm(const std::vector<Event>& timeline,
-                                        std::map<int, PowerHistory>& histories) {
+std::vector<Recovery> find_fs_dlm_recoveries(const std::vector<Event>& timeline,
+                                             std::map<int, PowerHistory>& histories) {
   std::vector<Recovery> out;
-  for (const Eviction& eviction : evictions_of(timeline))
+  for (const Eviction& eviction : find_lockspace_evictions(timeline))
     if (eviction.volume >= 0)
-      out.push_back({eviction.lost,
-                     std::max(1, histories[eviction.lost].incarnation_at(eviction.member_since)),
+      out.push_back({eviction.evicted_node,
+                     std::max(1, histories[eviction.evicted_node].incarnation_at(eviction.member_since)),
                      eviction.volume, eviction.survivor, eviction.at, eviction.at});
   return out;
 }
 
-const DiskRequest& first_finished(const std::vector<const DiskRequest*>& late) {
+const DiskRequest& earliest_completed_request(const std::vector<const DiskRequest*>& late) {
   return **std::min_element(late.begin(), late.end(),
                             [](const auto* a, const auto* b) { return a->finished < b->finished; });
 }
 
-std::string describe(const Recovery& recovery, const std::vector<const DiskRequest*>& late,
-                     const std::map<int, HeartbeatRegion>& regions) {
+std::string describe_writes_after_recovery_start(const Recovery& recovery,
+                                                 const std::vector<const DiskRequest*>& late,
+                                                 const std::map<int, HeartbeatRegion>& regions) {
   const auto region = regions.find(recovery.volume);
   const auto heartbeats =
       region == regions.end() ? 0 : std::count_if(late.begin(), late.end(), [&](const DiskRequest* request) {
         return region->second.slot_of(request->offset).has_value();
       });
-  const DiskRequest& first = first_finished(late);
+  const DiskRequest& first = earliest_completed_request(late);
   return fmt::format(
       "node{} wrote to shared{} after node{} had begun to recover it: {} writes, {} of them heartbeat blocks; the first reached the disk {} later, {} bytes at byte {}, requested {} {} that",
-      recovery.dead, recovery.volume, recovery.survivor, late.size(), heartbeats,
-      human(*first.finished - recovery.at), first.length, first.offset,
-      human(first.at < recovery.at ? recovery.at - first.at : first.at - recovery.at),
-      first.at < recovery.at ? "before" : "after");
+      recovery.dead_node, recovery.volume, recovery.recovering_node, late.size(), heartbeats,
+      human(*first.finished - recovery.declared_dead_at), first.length, first.offset,
+      human(first.at < recovery.declared_dead_at ? recovery.declared_dead_at - first.at
+                                                 : first.at - recovery.declared_dead_at),
+      first.at < recovery.declared_dead_at ? "before" : "after");
 }
 
 }  // namespace
 
-std::vector<Event> declarations_in(const std::vector<Event>& timeline) {
+std::vector<Event> membership_declarations(const std::vector<Event>& timeline) {
   const auto field = [](const Event& event, const char* name) { return event.fields.value(name, ""); };
   std::map<int, const Event*> previous;  // by observer
   // Down events that an observer traced after leaving a region, keyed by observer and region.
@@ -174,8 +176,8 @@ std::vector<Event> declarations_in(const std::vector<Event>& timeline) {
   return out;
 }
 
-std::vector<Recovery> recoveries_of(const std::vector<Event>& timeline) {
-  const std::vector<Event> declarations = declarations_in(timeline);
+std::vector<Recovery> find_node_recoveries(const std::vector<Event>& timeline) {
+  const std::vector<Event> declarations = membership_declarations(timeline);
   std::map<int, PowerHistory> histories = power_histories(timeline);
   std::vector<Recovery> out;
   std::map<std::pair<int, int>, int>
@@ -183,14 +185,14 @@ std::vector<Recovery> recoveries_of(const std::vector<Event>& timeline) {
   std::map<std::pair<int, int>, int> begun_replays;  // likewise, for replays that have begun
   std::map<std::pair<int, int>, int> mounted;        // incarnation that has the volume mounted
   for (const Event& event : timeline) {
-    if (const auto change = mount_change(event)) {
+    if (const auto change = parse_mount_or_unmount_event(event)) {
       const std::pair<int, int> key(event.node, change->first);
       if (change->second)
         mounted[key] = std::max(1, histories[event.node].incarnation_at(event.at));
       else
         mounted.erase(key);
     }
-    const std::optional<Replay> replay = replay_of(event);
+    const std::optional<JournalReplayStart> replay = parse_journal_replay_start(event);
     // A node that mounts replays its own old journal, which is not the recovery of another node.
     if (!replay || replay->dead == event.node) continue;
     const std::pair<int, int> key(replay->dead, replay->volume);
@@ -203,13 +205,13 @@ std::vector<Recovery> recoveries_of(const std::vector<Event>& timeline) {
     Recovery recovery{replay->dead, 0, replay->volume, event.node, at, event.at};
     const PowerHistory& history = histories[replay->dead];
     const int ended = history.ended_by(event.at);
-    const int running = std::max(1, history.incarnation_at(recovery.at));
+    const int running = std::max(1, history.incarnation_at(recovery.declared_dead_at));
     const auto holder = mounted.find(key);
     // An earlier boot of the node needs no recovery if it unmounted cleanly, or if the node has replayed its
     // own journal after rebooting.
     const bool alive = holder != mounted.end() && holder->second == running && running > ended;
-    recovery.incarnation = ended > ended_replays[key] && !alive ? ended : running;
-    begun_replays[key] = recovery.incarnation;
+    recovery.dead_node_boot_number = ended > ended_replays[key] && !alive ? ended : running;
+    begun_replays[key] = recovery.dead_node_boot_number;
     out.push_back(recovery);
   }
   return out;
@@ -218,28 +220,29 @@ std::vector<Recovery> recoveries_of(const std::vector<Event>& timeline) {
 AuditResult audit_writes_after_fence(const std::vector<Event>& timeline, const DiskRecord& record,
                                      const std::map<int, HeartbeatRegion>& regions) {
   AuditResult result;
-  result.name = kNoWriteAfterFence;
+  result.name = kNoWriteAfterFenceAuditName;
   std::map<int, PowerHistory> histories = power_histories(timeline);
   // Only the first recovery of each boot of a node is checked. A write that follows a later recovery also
   // follows the first one.
   std::map<std::tuple<int, int, int>, Recovery> first;
-  std::vector<Recovery> recoveries = recoveries_by_dlm(timeline, histories);
-  for (const Recovery& one : recoveries_of(timeline)) recoveries.push_back(one);
-  std::ranges::stable_sort(recoveries, {}, &Recovery::at);
+  std::vector<Recovery> recoveries = find_fs_dlm_recoveries(timeline, histories);
+  for (const Recovery& one : find_node_recoveries(timeline)) recoveries.push_back(one);
+  std::ranges::stable_sort(recoveries, {}, &Recovery::declared_dead_at);
   for (const Recovery& recovery : recoveries)
-    first.try_emplace({recovery.dead, recovery.volume, recovery.incarnation}, recovery);
+    first.try_emplace({recovery.dead_node, recovery.volume, recovery.dead_node_boot_number}, recovery);
   for (const auto& [key, recovery] : first) {
     std::vector<const DiskRequest*> late;
-    const auto requests = record.find({recovery.dead, recovery.volume});
+    const auto requests = record.find({recovery.dead_node, recovery.volume});
     if (requests == record.end()) continue;
     for (const DiskRequest& request : requests->second)
-      if (request.changes_data() && request.done() && *request.finished > recovery.at &&
-          std::max(1, histories[recovery.dead].incarnation_at(request.at)) <= recovery.incarnation)
+      if (request.changes_data() && request.done() && *request.finished > recovery.declared_dead_at &&
+          std::max(1, histories[recovery.dead_node].incarnation_at(request.at)) <=
+              recovery.dead_node_boot_number)
         late.push_back(&request);
     if (late.empty()) continue;
-    result.findings.push_back(describe(recovery, late, regions));
-    result.wrong_since.push_back(*first_finished(late).finished);
-    result.finding_nodes.push_back({recovery.dead, recovery.survivor});
+    result.findings.push_back(describe_writes_after_recovery_start(recovery, late, regions));
+    result.wrong_since.push_back(*earliest_completed_request(late).finished);
+    result.finding_nodes.push_back({recovery.dead_node, recovery.recovering_node});
   }
   size_t writes = 0;
   for (const auto& [path, requests] : record)
@@ -248,10 +251,11 @@ AuditResult audit_writes_after_fence(const std::vector<Event>& timeline, const D
   result.looked_at =
       fmt::format("{} writes of {} disk paths, {} recoveries", writes, record.size(), recoveries.size());
   if (!result.findings.empty()) result.outcome = AuditResult::Outcome::fail;
-  std::vector<NodeMoment> recovered;
+  std::vector<NodeAndTime> recovered;
   recovered.reserve(recoveries.size());
-  for (const Recovery& recovery : recoveries) recovered.push_back({recovery.dead, recovery.begun});
-  skip_unjudged_deaths(result, timeline, recovered, "its recovery");
+  for (const Recovery& recovery : recoveries)
+    recovered.push_back({recovery.dead_node, recovery.replay_started_at});
+  skip_audit_if_recovery_not_logged(result, timeline, recovered, "its recovery");
   return result;
 }
 

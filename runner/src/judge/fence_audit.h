@@ -17,30 +17,31 @@ namespace o2lab {
 /// The start of the recovery of a dead node by a surviving node. From then on, no write that the dead node
 /// issued before its next boot may reach the volume.
 struct Recovery {
-  int dead = 0;
-  int incarnation = 0;  ///< the latest boot of the dead node (counted from 1) that the recovery covers
+  int dead_node = 0;
+  int dead_node_boot_number =
+      0;  ///< the latest boot of the dead node (counted from 1) that the recovery covers
   int volume = 0;
-  int survivor = 0;
+  int recovering_node = 0;
   /// When the survivor declared the node down. It equals the start of the journal replay if no down event
   /// preceded the replay.
-  TimePoint at;
-  TimePoint begun;  ///< when the survivor's console reported the start of the replay
+  TimePoint declared_dead_at;
+  TimePoint replay_started_at;  ///< when the survivor's console reported the start of the replay
 };
 
 /// Returns the o2hb_node_event trace events in which a node really declares another node up or down. A node
 /// that leaves a heartbeat region removes its own membership link and then the links of live nodes. The
 /// resulting down events are omitted, because they declare nobody dead. If the node later rejoins without one
 /// of those nodes, the down event is kept and moved to the time of the rejoin.
-std::vector<Event> declarations_in(const std::vector<Event>& timeline);
+std::vector<Event> membership_declarations(const std::vector<Event>& timeline);
 
 /// Finds the recoveries in a timeline: each "Begin replay journal (node N, slot S) on device (MAJOR,MINOR)"
 /// (fs/ocfs2/journal.c), dated by that survivor's preceding o2hb_node_event "global down". Console lines are
-/// stamped when they reach the host, so never too early; for trace events placed by on_host_clock(), the
-/// clock error is subtracted. If the host never saw the node stop, it was recovered alive, and its running
-/// incarnation counts as dead.
-std::vector<Recovery> recoveries_of(const std::vector<Event>& timeline);
+/// stamped when they reach the host, so never too early; for trace events placed by
+/// convert_event_times_to_host_clock(), the clock error is subtracted. If the host never saw the node stop,
+/// it was recovered alive, and its running incarnation counts as dead.
+std::vector<Recovery> find_node_recoveries(const std::vector<Event>& timeline);
 
-inline constexpr const char* kNoWriteAfterFence = "no_write_after_fence";
+inline constexpr const char* kNoWriteAfterFenceAuditName = "no_write_after_fence";
 
 /// Checks that no write of a node reaches the shared disk after a survivor has started to recover the node.
 /// Adds one finding for each boot of a node and each volume, with the number of late writes and the first

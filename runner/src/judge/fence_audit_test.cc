@@ -154,10 +154,10 @@ TEST(FenceAudit, LateTraceEventDoesNotDateARecovery) {
   auto timeline = booted().gone(3, 10).sees(1, 3, "down", 18).replay(1, 3, 19, 20);
   // The second "down" is recorded only after the replay that it triggered.
   timeline.on(3, 22).sees(1, 3, "up", 26).gone(3, 40).replay(1, 3, 49, 51).sees(1, 3, "down", 50);
-  const std::vector<Recovery> recoveries = recoveries_of(timeline.events);
+  const std::vector<Recovery> recoveries = find_node_recoveries(timeline.events);
   ASSERT_THAT(recoveries, SizeIs(2));
-  EXPECT_EQ(recoveries[1].at, at(49));
-  EXPECT_EQ(recoveries[1].incarnation, 2);
+  EXPECT_EQ(recoveries[1].declared_dead_at, at(49));
+  EXPECT_EQ(recoveries[1].dead_node_boot_number, 2);
 }
 
 TEST(FenceAudit, RepeatedReplayBelongsToTheSameDeath) {
@@ -181,7 +181,7 @@ TEST(FenceAudit, UsesTheReplayIfThereAreNoTraceEvents) {
 }
 
 TEST(FenceAudit, ReplayOfTheOwnJournalIsNotARecovery) {
-  EXPECT_THAT(recoveries_of(booted().replay(3, 3, 19, 20).events), IsEmpty());
+  EXPECT_THAT(find_node_recoveries(booted().replay(3, 3, 19, 20).events), IsEmpty());
 }
 
 TEST(FenceAudit, SubtractsTheErrorOfTheSurvivorsClock) {

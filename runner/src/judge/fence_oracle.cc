@@ -48,12 +48,12 @@ void FenceOracle::reset() {
   const std::lock_guard lock(mutex_);
   expectations_.clear();
   violations_.clear();
-  tolerates_deaths_ = false;
+  tolerates_unexpected_deaths_ = false;
 }
 
 void FenceOracle::tolerate_deaths(Duration paused_for) {
   const std::lock_guard lock(mutex_);
-  tolerates_deaths_ = true;
+  tolerates_unexpected_deaths_ = true;
   for (Expectation& one : expectations_)
     if (!one.met) one.since += paused_for;
 }
@@ -77,7 +77,7 @@ size_t FenceOracle::expect_one_of(const std::set<int>& nodes, Cause cause, Windo
   return expectations_.size() - 1;
 }
 
-void FenceOracle::or_by(size_t index, Cause cause) {
+void FenceOracle::allow_cause(size_t index, Cause cause) {
   const std::lock_guard lock(mutex_);
   expectations_.at(index).or_by = cause;
 }
@@ -93,7 +93,7 @@ void FenceOracle::death(const Death& death) {
   if (pending == expectations_.end()) pending = find_pending(true);
   if (pending != expectations_.end() && pending->over && death.cause == Cause::host_power) return;
   if (pending == expectations_.end()) {
-    if (tolerates_deaths_ && death.cause != Cause::panic) return;
+    if (tolerates_unexpected_deaths_ && death.cause != Cause::panic) return;
     const bool died_before = std::any_of(expectations_.begin(), expectations_.end(),
                                          [&](const Expectation& e) { return e.met && e.node == death.node; });
     return add_violation(death,
@@ -157,7 +157,7 @@ FenceOracle::Expectation FenceOracle::expectation(size_t index) const {
   return expectations_.at(index);
 }
 
-std::optional<std::string> FenceOracle::complaint() const {
+std::optional<std::string> FenceOracle::first_violation() const {
   const std::lock_guard lock(mutex_);
   if (violations_.empty()) return std::nullopt;
   return violations_.front().text;

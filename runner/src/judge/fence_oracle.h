@@ -83,9 +83,9 @@ class FenceOracle {
   /// of the expectation.
   size_t expect_one_of(const std::set<int>& nodes, Cause cause, Window window, TimePoint since);
   /// Accepts `cause` as an alternative for the expectation `index`. Call it before the death can happen.
-  void or_by(size_t index, Cause cause);
-  //ALIAS /// Name in earlier releases.
-  //ALIAS void or_by(size_t index, Cause cause) { allow_cause(index, cause); }
+  void allow_cause(size_t index, Cause cause);
+  /// Name in earlier releases.
+  void or_by(size_t index, Cause cause) { allow_cause(index, cause); }
   /// Records a death and compares it with the expectations.
   void death(const Death& death);
   /// Restarts the time window of every expected death of `node` at the current time. Call it when the fault
@@ -109,9 +109,9 @@ class FenceOracle {
   static Finding missing(const Expectation& expectation, std::string text);
   /// Returns a message about the first node death so far that was unexpected, too early, too late or of the
   /// wrong cause.
-  std::optional<std::string> complaint() const;
-  //ALIAS /// Name in earlier releases.
-  //ALIAS std::optional<std::string> complaint() const { return first_violation(); }
+  std::optional<std::string> first_violation() const;
+  /// Name in earlier releases.
+  std::optional<std::string> complaint() const { return first_violation(); }
   /// Returns the findings at the end of the case: first the deaths that violated the expectations, then the
   /// expected deaths that did not happen.
   std::vector<Finding> verdict() const;
@@ -122,7 +122,7 @@ class FenceOracle {
   void add_violation(const Death& death, std::string text, std::string expected);
 
   std::vector<Finding> violations_;
-  bool tolerates_deaths_ = false;
+  bool tolerates_unexpected_deaths_ = false;
 };
 
 }  // namespace o2lab

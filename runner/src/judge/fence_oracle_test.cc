@@ -66,7 +66,7 @@ TEST(FenceOracle, ReportsUnexpectedDeath) {
   FenceOracle oracle;
   oracle.death(death(3, Cause::panic, 1s));
   EXPECT_THAT(texts(oracle.verdict()), ElementsAre(HasSubstr("node 3 died unexpectedly, by panic: as seen")));
-  EXPECT_TRUE(oracle.complaint());
+  EXPECT_TRUE(oracle.first_violation());
 }
 
 TEST(FenceOracle, DeathOfTheWrongNodeGivesTwoFindings) {
@@ -94,12 +94,12 @@ TEST(FenceOracle, ReportsWrongCauseLateEarlyAndRepeatedDeaths) {
 
 TEST(FenceOracle, AcceptsAnAlternativeCause) {
   FenceOracle oracle;
-  oracle.or_by(oracle.expect(1, Cause::watchdog, within(10s), kStart), Cause::guest_reboot);
+  oracle.allow_cause(oracle.expect(1, Cause::watchdog, within(10s), kStart), Cause::guest_reboot);
   oracle.death(death(1, Cause::guest_reboot, 3s));
-  oracle.or_by(oracle.expect(2, Cause::watchdog, within(10s), kStart), Cause::guest_reboot);
+  oracle.allow_cause(oracle.expect(2, Cause::watchdog, within(10s), kStart), Cause::guest_reboot);
   oracle.death(death(2, Cause::watchdog, 3s));
   EXPECT_THAT(texts(oracle.verdict()), IsEmpty());
-  oracle.or_by(oracle.expect(3, Cause::watchdog, within(10s), kStart), Cause::guest_reboot);
+  oracle.allow_cause(oracle.expect(3, Cause::watchdog, within(10s), kStart), Cause::guest_reboot);
   oracle.death(death(3, Cause::panic, 3s));
   EXPECT_THAT(texts(oracle.verdict()), ElementsAre(HasSubstr("panic where watchdog was expected")));
 }
@@ -107,7 +107,7 @@ TEST(FenceOracle, AcceptsAnAlternativeCause) {
 TEST(FenceOracle, ReportsMissingDeathOnlyAtTheEnd) {
   FenceOracle oracle;
   oracle.expect(2, Cause::quorum, within(10s), kStart);
-  EXPECT_FALSE(oracle.complaint());
+  EXPECT_FALSE(oracle.first_violation());
   EXPECT_THAT(texts(oracle.verdict()),
               ElementsAre(HasSubstr("expected node 2 to die by quorum within 10.00 s")));
 }

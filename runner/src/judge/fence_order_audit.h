@@ -17,8 +17,8 @@ inline constexpr const char* kFenceBeforeDown = "fence_before_down";
 /// - No node may declare it dead before the fence of that incarnation was confirmed.
 /// A fence is confirmed by the event power/done (cluster/host_power.h) or sbd/counts (sbd_record.h). The
 /// lab/volume events map regions to volumes; without them, an event in any region is accepted. `timeline`
-/// must come from on_host_clock(). Two events that are closer than the error of the guest's clock have no
-/// proven order, which is a finding.
+/// must come from convert_event_times_to_host_clock(). Two events that are closer than the error of the
+/// guest's clock have no proven order, which is a finding.
 AuditResult audit_fence_order(const std::vector<Event>& timeline);
 
 }  // namespace o2lab

@@ -19,29 +19,29 @@ namespace {
 
 /// Lines are cut to this length before std::regex sees them, because std::regex recurses for each character
 /// and would overflow the stack on a much longer line.
-constexpr size_t kMaxMaskedBytes = 2000;
+constexpr size_t kMaxRegexInputBytes = 2000;
 
 /// Replaces the values that differ between runs by placeholders: everything that mask_numbers() replaces, and
 /// also UUIDs, checksums, names from mktemp(1) and time units.
-std::string mask_varying(const std::string& line) {
+std::string mask_run_specific_values(const std::string& line) {
   static const Pattern names(R"(\b(?=[a-fA-F]*[0-9])[0-9a-fA-F]{8,}\b|\btmp\.[A-Za-z0-9]{6,}\b)");
   static const Pattern times(R"(# (?:s|ms|us)\b)");
-  return times.replace_all(names.replace_all(mask_numbers(line.substr(0, kMaxMaskedBytes)), "#"), "# s");
+  return times.replace_all(names.replace_all(mask_numbers(line.substr(0, kMaxRegexInputBytes)), "#"), "# s");
 }
 
 /// Returns the distinct lines of `text`, sorted, with every number replaced by a placeholder.
-std::string mask_all_lines(const std::string& text) {
+std::string mask_numbers_in_all_lines(const std::string& text) {
   static const Pattern numbers(R"(\b(node ?)?[0-9]+\b)");
   std::set<std::string> lines;
   for (const std::string& line : split_lines(text))
-    lines.insert(numbers.replace_all(mask_varying(line), "#"));
+    lines.insert(numbers.replace_all(mask_run_specific_values(line), "#"));
   return fmt::format("{}", fmt::join(lines, "\n"));
 }
 
 /// The code by which fsck.ocfs2 names a kind of damage, such as "[DUP_CLUSTERS_CLONE]".
-std::optional<Pattern::Match> fsck_code_in(const std::string& text) {
+std::optional<Pattern::Match> find_fsck_problem_code(const std::string& text) {
   static const Pattern code(R"(\[[A-Z][A-Z0-9]*(?:_[A-Z0-9]+)+\])");
-  return code.first(text.substr(0, kMaxMaskedBytes));
+  return code.find_first(text.substr(0, kMaxRegexInputBytes));
 }
 
 bool is_fsck_finding(const Finding& finding) {
@@ -51,7 +51,7 @@ bool is_fsck_finding(const Finding& finding) {
 void append_failures(const std::vector<Finding>& findings, std::vector<Finding>& out) {
   for (const Finding& finding : findings)
     if (finding.kind != FindingKind::note && finding.kind != FindingKind::lab)
-      for (Finding& part : split_by_damage(finding)) out.push_back(std::move(part));
+      for (Finding& part : split_by_fsck_problem_code(finding)) out.push_back(std::move(part));
 }
 
 }  // namespace
@@ -65,37 +65,41 @@ std::string mask_numbers(const std::string& text) {
 }
 
 FindingId id_of(const Finding& finding) {
-  const std::string text = text_without_step(finding);
+  const std::string text = text_without_step_suffix(finding);
   const std::string& seen = finding.seen.empty() ? text : finding.seen;
-  if (finding.kind == FindingKind::kernel_report) return {finding.kind, "", mask_all_lines(seen)};
+  if (finding.kind == FindingKind::kernel_report) return {finding.kind, "", mask_numbers_in_all_lines(seen)};
   if (finding.kind == FindingKind::audit) {
-    const std::optional<Pattern::Match> code = is_fsck_finding(finding) ? fsck_code_in(seen) : std::nullopt;
-    return {finding.kind, finding.audit, code ? code->groups.front() : mask_all_lines(seen)};
+    const std::optional<Pattern::Match> code =
+        is_fsck_finding(finding) ? find_fsck_problem_code(seen) : std::nullopt;
+    return {finding.kind, finding.audit, code ? code->groups.front() : mask_numbers_in_all_lines(seen)};
   }
   // The text after the colon is dropped, because it quotes the console line that led to the node's death.
   if (finding.kind == FindingKind::death)
-    return {finding.kind, "", mask_varying(text.substr(0, text.find(": ")))};
+    return {finding.kind, "", mask_run_specific_values(text.substr(0, text.find(": ")))};
   static const Pattern node(R"(\bnode ?[0-9]+\b)");
-  if (finding.file.empty()) return {finding.kind, "", node.replace_all(mask_varying(text), "node#")};
+  if (finding.file.empty())
+    return {finding.kind, "", node.replace_all(mask_run_specific_values(text), "node#")};
   // Only the file name is used, because the copy of a script in a reproducer bundle is in another directory.
   const std::string place = fmt::format("{}:{}", fs::path(finding.file).filename().native(), finding.line);
   // All numbers are masked in the message of a failed EXPECT_…, because its compared values are mostly
   // counters and times that vary between runs.
-  return {finding.kind, place, finding.seen.empty() ? mask_all_lines(text) : mask_varying(seen)};
+  return {finding.kind, place,
+          finding.seen.empty() ? mask_numbers_in_all_lines(text) : mask_run_specific_values(seen)};
 }
 
 bool is_fsck_code(const FindingId& id) {
-  return id.kind == FindingKind::audit && fsck_code_in(id.what).has_value();
+  return id.kind == FindingKind::audit && find_fsck_problem_code(id.what).has_value();
 }
 
-std::vector<Finding> split_by_damage(const Finding& finding) {
-  const std::string text = text_without_step(finding);
-  const std::optional<Pattern::Match> first = is_fsck_finding(finding) ? fsck_code_in(text) : std::nullopt;
+std::vector<Finding> split_by_fsck_problem_code(const Finding& finding) {
+  const std::string text = text_without_step_suffix(finding);
+  const std::optional<Pattern::Match> first =
+      is_fsck_finding(finding) ? find_fsck_problem_code(text) : std::nullopt;
   if (!first) return {finding};
   std::vector<Finding> out;
   std::map<std::string, size_t> index_of_code;
   for (const std::string& line : split_lines(text.substr(first->before.size()))) {
-    const std::optional<Pattern::Match> code = fsck_code_in(line);
+    const std::optional<Pattern::Match> code = find_fsck_problem_code(line);
     if (!code) continue;  // the line "and N more"
     const auto [index, is_new] = index_of_code.try_emplace(code->groups.front(), out.size());
     if (is_new) {
@@ -115,14 +119,14 @@ std::vector<Finding> failures_of(const CaseResult& result) {
   return out;
 }
 
-std::vector<Finding> discarded_findings(const CaseResult& result) {
+std::vector<Finding> findings_of_discarded_attempts(const CaseResult& result) {
   std::vector<Finding> out;
   append_failures(result.retried_findings, out);
   if (result.verdict == Verdict::error) append_failures(result.messages, out);
   return out;
 }
 
-std::optional<CaseResult> retried_attempts_of(const CaseResult& result) {
+std::optional<CaseResult> result_of_retried_attempts(const CaseResult& result) {
   CaseResult out;
   out.verdict = Verdict::fail;
   out.failure = FailureClass::expectation;
@@ -146,7 +150,7 @@ int severity_of(FindingKind kind) {
   }
 }
 
-std::string text_without_step(const Finding& finding) {
+std::string text_without_step_suffix(const Finding& finding) {
   const std::string suffix = step_suffix(finding.step);
   return finding.text.ends_with(suffix) ? finding.text.substr(0, finding.text.size() - suffix.size())
                                         : finding.text;
@@ -154,7 +158,7 @@ std::string text_without_step(const Finding& finding) {
 
 std::string summary_of(const Finding& finding) {
   const bool has_title = finding.kind == FindingKind::kernel_report && !finding.seen.empty();
-  return one_line(has_title ? finding.seen : text_without_step(finding), 400);
+  return to_truncated_line(has_title ? finding.seen : text_without_step_suffix(finding), 400);
 }
 
 std::string main_failure_of(const CaseResult& result) {

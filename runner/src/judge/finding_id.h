@@ -30,22 +30,22 @@ bool is_fsck_code(const FindingId& id);
 std::vector<Finding> failures_of(const CaseResult& result);
 
 /// Splits a finding of fsck.ocfs2 into one for each kind of damage. Any other finding is returned alone.
-std::vector<Finding> split_by_damage(const Finding& finding);
+std::vector<Finding> split_by_fsck_problem_code(const Finding& finding);
 
 /// Returns the findings of attempts that gave no verdict: the retried attempts, and the last attempt if it
 /// ended in an infrastructure error.
-std::vector<Finding> discarded_findings(const CaseResult& result);
+std::vector<Finding> findings_of_discarded_attempts(const CaseResult& result);
 
 /// Returns a failed CaseResult with the findings of the earlier attempts that were retried, or nullopt if
 /// these attempts had no findings.
-std::optional<CaseResult> retried_attempts_of(const CaseResult& result);
+std::optional<CaseResult> result_of_retried_attempts(const CaseResult& result);
 
 /// Ranks findings by how strongly they indicate a kernel bug: a kernel report ranks highest, a timeout
 /// lowest.
 int severity_of(FindingKind kind);
 
 /// Returns the text of the finding without its suffix " (while: STEP)".
-std::string text_without_step(const Finding& finding);
+std::string text_without_step_suffix(const Finding& finding);
 
 /// Returns a one-line summary of a finding: the title of a kernel report, or else the finding's text without
 /// the suffix " (while: STEP)".

@@ -53,7 +53,7 @@ TEST(FindingId, EachKindOfDamageIsAFinding) {
 TEST(FindingId, ManyLinesOfOneDamageDoNotHideAnotherKind) {
   std::string output;
   for (int i = 0; i < 30; ++i) output += "[INODE_COUNT] Inode 5\n";
-  const std::string damage = damage_in(output + "[DUP_CLUSTERS_CLONE] Cluster 9\n");
+  const std::string damage = extract_damage_from_fsck_output(output + "[DUP_CLUSTERS_CLONE] Cluster 9\n");
   EXPECT_TRUE(damage.ends_with("[DUP_CLUSTERS_CLONE] Cluster 9\nand 20 more\n")) << damage;
 }
 
@@ -66,7 +66,7 @@ TEST(FindingId, RetriedFindingsSurviveJson) {
   CaseResult result = passed_after("A.a", record_hung_task);
   result.started = result.ended = from_ns(5);
   EXPECT_EQ(nlohmann::json(result).get<CaseResult>(), result);
-  EXPECT_EQ(discarded_findings(result).size(), 1U);
+  EXPECT_EQ(findings_of_discarded_attempts(result).size(), 1U);
 }
 
 }  // namespace o2lab::finding_id_test

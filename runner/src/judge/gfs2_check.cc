@@ -18,47 +18,49 @@ namespace {
 
 // GFS2_MAGIC, and GFS2_SB_ADDR in bytes (include/uapi/linux/gfs2_ondisk.h).
 constexpr uint64_t kGfs2Magic = 0x01161970;
-constexpr uint64_t kGfs2Superblock = 64 << 10;
+constexpr uint64_t kGfs2SuperblockByteOffset = 64 << 10;
 
-bool has_any(const std::string& line, std::initializer_list<std::string_view> parts) {
+bool contains_any_of(const std::string& line, std::initializer_list<std::string_view> parts) {
   return std::any_of(parts.begin(), parts.end(), [&](std::string_view part) { return contains(line, part); });
 }
 
-bool is_progress(const std::string& line) {
+bool is_fsck_progress_line(const std::string& line) {
   return line.empty() ||
          (line.starts_with("jid=") &&
-          has_any(line, {"Looking at journal", "Journal is clean", "Replaying journal", " revoke tags",
-                         ": Replayed ", ": Done"})) ||
-         has_any(line, {"Initializing fsck", "Validating ", "resource group check: ", " passed)", "Starting ",
-                        "Reconciling bitmaps", " completed in ", "fsck.gfs2 complete", "percent complete",
-                        "Recovering journals", "Journal recovery complete", "Writing changes to disk",
-                        "not replaying due to the -n option"});
+          contains_any_of(line, {"Looking at journal", "Journal is clean", "Replaying journal",
+                                 " revoke tags", ": Replayed ", ": Done"})) ||
+         contains_any_of(line, {"Initializing fsck", "Validating ", "resource group check: ", " passed)",
+                                "Starting ", "Reconciling bitmaps", " completed in ", "fsck.gfs2 complete",
+                                "percent complete", "Recovering journals", "Journal recovery complete",
+                                "Writing changes to disk", "not replaying due to the -n option"});
 }
 
 bool is_about_statfs(const std::string& line) {
-  return has_any(line, {"The statfs file ", " statfs values:"}) || line.starts_with("blocks:") ||
+  return contains_any_of(line, {"The statfs file ", " statfs values:"}) || line.starts_with("blocks:") ||
          line.starts_with("free:") || line.starts_with("dinodes:");
 }
 
-bool is_about_counts(const std::string& line) {
+bool is_about_resource_group_counts(const std::string& line) {
   return line == "Fixed." ||
-         has_any(line, {" count inconsistent: is ", "Resource group counts ", "RGs: Consistent: "});
+         contains_any_of(line, {" count inconsistent: is ", "Resource group counts ", "RGs: Consistent: "});
 }
 
-bool follows_from_leaked_blocks(const std::string& line) {
-  return is_about_statfs(line) || is_about_counts(line) ||
-         has_any(line, {"but FSCK saw 0 (free)", "Bitmap at block ", " may need to be freed in pass 5 "});
+bool is_caused_by_leaked_blocks(const std::string& line) {
+  return is_about_statfs(line) || is_about_resource_group_counts(line) ||
+         contains_any_of(line,
+                         {"but FSCK saw 0 (free)", "Bitmap at block ", " may need to be freed in pass 5 "});
 }
 
 /// Returns true if this line of fsck.gfs2 is only a consequence of `blocks`, which are allocated as inodes
 /// but were never written. A directory entry that points to such a block produces other lines, for which the
 /// result is false.
-bool follows_from_unwritten_inodes(const std::string& line, const std::vector<uint64_t>& blocks) {
+bool is_caused_by_unwritten_inodes(const std::string& line, const std::vector<uint64_t>& blocks) {
   for (const uint64_t block : blocks)
     for (const char* start : {"Found invalid inode at block", "Block", "Bitmap at block"})
       if (line.starts_with(fmt::format("{} {} (", start, block))) return true;
-  return !blocks.empty() && (is_about_counts(line) || line == "The bitmap inconsistency was ignored." ||
-                             line == "The bitmap was fixed.");
+  return !blocks.empty() &&
+         (is_about_resource_group_counts(line) || line == "The bitmap inconsistency was ignored." ||
+          line == "The bitmap was fixed.");
 }
 
 /// Blocks that the bitmaps mark as used, but that are not reachable from any directory entry.
@@ -74,7 +76,7 @@ UnreachableBlocks unreachable_blocks_in(const std::string& fsck_output) {
     uint64_t block = 0;
     int state = 0;
     if (std::sscanf(line.c_str(), " Block %" SCNu64 " %*s bitmap says %d", &block, &state) != 2 ||
-        !has_any(line, {"but FSCK saw 0 (free)"}))
+        !contains_any_of(line, {"but FSCK saw 0 (free)"}))
       continue;
     if (state == kData || state == kUnlinked) ++out.count;
     if (state == kUnlinked) out.unlinked_inodes.push_back(block);
@@ -96,7 +98,8 @@ uint64_t read_big_endian(std::istream& in, uint64_t offset, int size) {
 uint64_t blocks_owned_by(const fs::path& image, const std::vector<uint64_t>& inodes) {
   // These constants are the byte offsets of gfs2_sb.sb_bsize, gfs2_meta_header.mh_type and
   // gfs2_dinode.di_blocks, and the value of GFS2_METATYPE_DI (include/uapi/linux/gfs2_ondisk.h).
-  constexpr uint64_t kBlockSizeAt = kGfs2Superblock + 36, kTypeAt = 4, kInodeType = 4, kBlocksAt = 64;
+  constexpr uint64_t kBlockSizeAt = kGfs2SuperblockByteOffset + 36, kTypeAt = 4, kInodeType = 4,
+                     kBlocksAt = 64;
   std::ifstream in(image, std::ios::binary);
   const uint64_t block_size = read_big_endian(in, kBlockSizeAt, 4);
   uint64_t sum = 0;
@@ -110,13 +113,14 @@ uint64_t blocks_owned_by(const fs::path& image, const std::vector<uint64_t>& ino
 
 /// Runs fsck.gfs2 with `mode` (-n or -y). Throws unless fsck checked the whole volume, or stopped at a dirty
 /// journal that -n does not let it replay.
-RunOutput fsck_gfs2(const std::string& mode, const fs::path& image, Deadline until) {
+ProgramResult fsck_gfs2(const std::string& mode, const fs::path& image, Deadline until) {
   if (find_program("fsck.gfs2").empty())
     fail(ErrorKind::environment, "fsck.gfs2: not found in PATH: install gfs2-utils");
-  RunOutput output = run_program({"fsck.gfs2", mode, image.native()}, until);
-  if (!has_any(output.out, {"fsck.gfs2 complete"}) && !(mode == "-n" && has_any(output.out, {" is dirty"})))
+  ProgramResult output = run_program({"fsck.gfs2", mode, image.native()}, until);
+  if (!contains_any_of(output.out, {"fsck.gfs2 complete"}) &&
+      !(mode == "-n" && contains_any_of(output.out, {" is dirty"})))
     fail(ErrorKind::check, "{}: fsck.gfs2 {} did not come to its end: {}: {}", image.filename().native(),
-         mode, output.status.text(), gfs2_faults_in(output.out, false).damage);
+         mode, output.status.text(), parse_fsck_gfs2_output(output.out, false).damage);
   return output;
 }
 
@@ -124,12 +128,13 @@ RunOutput fsck_gfs2(const std::string& mode, const fs::path& image, Deadline unt
 
 bool is_gfs2_volume(const fs::path& image) {
   std::ifstream in(image, std::ios::binary);
-  return read_big_endian(in, kGfs2Superblock, 4) == kGfs2Magic;
+  return read_big_endian(in, kGfs2SuperblockByteOffset, 4) == kGfs2Magic;
 }
 
-VolumeFaults gfs2_faults_in(const std::string& fsck_output, bool crashed, uint64_t unlinked_blocks) {
+VolumeCheckResult parse_fsck_gfs2_output(const std::string& fsck_output, bool crashed,
+                                         uint64_t unlinked_blocks) {
   constexpr size_t kMaxLines = 10;
-  VolumeFaults out;
+  VolumeCheckResult out;
   const UnreachableBlocks unreachable = unreachable_blocks_in(fsck_output);
   const std::vector<uint64_t>& unlinked = unreachable.unlinked_inodes;
   if (!unlinked.empty())
@@ -146,8 +151,8 @@ VolumeFaults gfs2_faults_in(const std::string& fsck_output, bool crashed, uint64
     const std::string line = trimmed(raw);
     if (uint64_t block = 0; std::sscanf(line.c_str(), "Found invalid inode at block %" SCNu64, &block) == 1)
       unwritten.push_back(block);
-    if (is_progress(line) || (leaks_tolerated && follows_from_leaked_blocks(line)) ||
-        follows_from_unwritten_inodes(line, unwritten))
+    if (is_fsck_progress_line(line) || (leaks_tolerated && is_caused_by_leaked_blocks(line)) ||
+        is_caused_by_unwritten_inodes(line, unwritten))
       continue;
     int journal = 0;
     if (line.ends_with(" is dirty") && std::sscanf(line.c_str(), "Journal #%*d (\"journal%d", &journal) == 1)
@@ -159,22 +164,22 @@ VolumeFaults gfs2_faults_in(const std::string& fsck_output, bool crashed, uint64
   }
   if (found > kMaxLines) out.damage += fmt::format("and {} more\n", found - kMaxLines);
   if (!unwritten.empty())
-    out.left_by_death =
+    out.crash_inconsistencies =
         fmt::format("block {} is marked as an inode and holds none", fmt::join(unwritten, ", "));
   else if (wrong_statfs)
-    out.left_by_death = "the statfs file is wrong";
+    out.crash_inconsistencies = "the statfs file is wrong";
   return out;
 }
 
-VolumeFaults check_gfs2_volume(const fs::path& image) {
-  const RunOutput output = fsck_gfs2("-n", image, Deadline::of_host(120s));
+VolumeCheckResult check_gfs2_volume(const fs::path& image) {
+  const ProgramResult output = fsck_gfs2("-n", image, Deadline::in_host_time(120s));
   const uint64_t unlinked_blocks = blocks_owned_by(image, unreachable_blocks_in(output.out).unlinked_inodes);
-  VolumeFaults out = gfs2_faults_in(output.out, false, unlinked_blocks);
+  VolumeCheckResult out = parse_fsck_gfs2_output(output.out, false, unlinked_blocks);
   // Changes that are still in a journal look like damage to fsck.
   if (output.status.ok() || !out.dirty_journals.empty()) {
     out.damage.clear();
-    out.left_by_death.clear();
-  } else if (!out.damage.empty() || (out.orphans.empty() && out.left_by_death.empty())) {
+    out.crash_inconsistencies.clear();
+  } else if (!out.damage.empty() || (out.orphans.empty() && out.crash_inconsistencies.empty())) {
     out.damage =
         fmt::format("{}: fsck.gfs2 -n: {}: {}", image.filename().native(), output.status.text(), out.damage);
   }
@@ -183,8 +188,8 @@ VolumeFaults check_gfs2_volume(const fs::path& image) {
 }
 
 std::string gfs2_damage_after_replay(const fs::path& copy, Deadline until) {
-  const RunOutput output = fsck_gfs2("-y", copy, until);
-  return output.status.ok() ? "" : gfs2_faults_in(output.out, true).damage;
+  const ProgramResult output = fsck_gfs2("-y", copy, until);
+  return output.status.ok() ? "" : parse_fsck_gfs2_output(output.out, true).damage;
 }
 
 }  // namespace o2lab

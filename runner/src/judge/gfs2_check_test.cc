@@ -23,29 +23,30 @@ const std::string kLinks = "Link count inconsistent for inode 18540 (0x486c) has
 const std::string kUsedButFree = "Block 18562 (0x4882) bitmap says 0 (free) but FSCK saw 1 (data)\n";
 
 TEST(Gfs2Check, LeakedBlocksAreDamageUnlessAnUnlinkedInodeOrACrashExplainsThem) {
-  EXPECT_EQ(gfs2_faults_in("Starting pass1\n" + kLeaked + "fsck.gfs2 complete\n", false).damage, kLeaked);
-  EXPECT_EQ(gfs2_faults_in(kUnlinked + kLeaked, false, 2).damage, "");
-  EXPECT_EQ(gfs2_faults_in(kUnlinked + kLeaked, false, 1).damage,
+  EXPECT_EQ(parse_fsck_gfs2_output("Starting pass1\n" + kLeaked + "fsck.gfs2 complete\n", false).damage,
+            kLeaked);
+  EXPECT_EQ(parse_fsck_gfs2_output(kUnlinked + kLeaked, false, 2).damage, "");
+  EXPECT_EQ(parse_fsck_gfs2_output(kUnlinked + kLeaked, false, 1).damage,
             "1 blocks are leaked beside the 1 that unlinked inodes own\n" + kUnlinked + kLeaked);
-  EXPECT_EQ(gfs2_faults_in(kLeaked, true).damage, "");
-  EXPECT_EQ(
-      gfs2_faults_in("1028 blocks may need to be freed in pass 5 due to the cleaned resource groups.\n", true)
-          .damage,
-      "");
+  EXPECT_EQ(parse_fsck_gfs2_output(kLeaked, true).damage, "");
+  EXPECT_EQ(parse_fsck_gfs2_output(
+                "1028 blocks may need to be freed in pass 5 due to the cleaned resource groups.\n", true)
+                .damage,
+            "");
 }
 
 TEST(Gfs2Check, OtherDamageIsNeverTolerated) {
-  EXPECT_EQ(gfs2_faults_in(kUnlinked + kLinks + kUsedButFree, true).damage, kLinks + kUsedButFree);
+  EXPECT_EQ(parse_fsck_gfs2_output(kUnlinked + kLinks + kUsedButFree, true).damage, kLinks + kUsedButFree);
 }
 
 TEST(Gfs2Check, DistinguishesWrongStatfsCountersFromOtherDamage) {
   const std::string sums =
       "The statfs file is wrong:\nCurrent statfs values:\nblocks:  131032 (0x1ffd8)\nfree:    111799 (0x1b4b7)\n"
       "dinodes: 278 (0x116)\nThe statfs file was not fixed.\n";
-  EXPECT_EQ(gfs2_faults_in(sums, false).damage, "");
-  EXPECT_EQ(gfs2_faults_in(sums, false).left_by_death, "the statfs file is wrong");
-  EXPECT_EQ(gfs2_faults_in(kLeaked + sums, false).damage, kLeaked);
-  EXPECT_EQ(gfs2_faults_in(kLeaked, false).left_by_death, "");
+  EXPECT_EQ(parse_fsck_gfs2_output(sums, false).damage, "");
+  EXPECT_EQ(parse_fsck_gfs2_output(sums, false).crash_inconsistencies, "the statfs file is wrong");
+  EXPECT_EQ(parse_fsck_gfs2_output(kLeaked + sums, false).damage, kLeaked);
+  EXPECT_EQ(parse_fsck_gfs2_output(kLeaked, false).crash_inconsistencies, "");
 }
 
 TEST(Gfs2Check, UnwrittenInodeExcusesOnlyItsOwnBlock) {
@@ -54,19 +55,19 @@ TEST(Gfs2Check, UnwrittenInodeExcusesOnlyItsOwnBlock) {
       "The bitmap inconsistency was ignored.\nBlock 18805 (0x4975) bitmap says 3 (inode) but FSCK saw 0 (free)\n"
       "Bitmap at block 18805 (0x4975) left inconsistent\n"
       "RG #16473 (0x4059) Inode count inconsistent: is 84 should be 83\nResource group counts left inconsistent\n";
-  EXPECT_EQ(gfs2_faults_in(unwritten, false).damage, "");
-  EXPECT_EQ(gfs2_faults_in(unwritten, false).left_by_death,
+  EXPECT_EQ(parse_fsck_gfs2_output(unwritten, false).damage, "");
+  EXPECT_EQ(parse_fsck_gfs2_output(unwritten, false).crash_inconsistencies,
             "block 18805 is marked as an inode and holds none");
-  EXPECT_EQ(gfs2_faults_in(unwritten + kLinks + kUsedButFree, false).damage, kLinks + kUsedButFree);
+  EXPECT_EQ(parse_fsck_gfs2_output(unwritten + kLinks + kUsedButFree, false).damage, kLinks + kUsedButFree);
 }
 
 TEST(Gfs2Check, DiscardedJournalAndMissingStatfsFileAreDamage) {
   const std::string replay =
       "jid=1: Looking at journal...\njid=1: Replayed 3 of 10 metadata blocks\njid=1: Done\n";
-  EXPECT_EQ(gfs2_faults_in(replay, true).damage, "");
+  EXPECT_EQ(parse_fsck_gfs2_output(replay, true).damage, "");
   for (const char* line :
        {"jid=1: journal was cleared.\n", "jid=1: Failed\n", "Error 5 reading statfs file. Aborting.\n"})
-    EXPECT_EQ(gfs2_faults_in(replay + line, true).damage, line);
+    EXPECT_EQ(parse_fsck_gfs2_output(replay + line, true).damage, line);
 }
 
 TEST(Gfs2Check, OnlyAReadOnlyCheckMayStopAtADirtyJournal) {
@@ -76,12 +77,13 @@ TEST(Gfs2Check, OnlyAReadOnlyCheckMayStopAtADirtyJournal) {
   const std::string before = std::getenv("PATH");
   ::setenv("PATH", dir.path().c_str(), 1);
   EXPECT_NO_THROW(check_gfs2_volume("volume"));
-  EXPECT_THROW(gfs2_damage_after_replay("volume", Deadline::of_host(10s)), Error);
+  EXPECT_THROW(gfs2_damage_after_replay("volume", Deadline::in_host_time(10s)), Error);
   ::setenv("PATH", before.c_str(), 1);
 }
 
 TEST(Gfs2Check, NamesDirtyJournalsByTheirFiles) {
-  EXPECT_EQ(gfs2_faults_in("Journal #3 (\"journal2\") is dirty\n", false).dirty_journals, std::set<int>{2});
+  EXPECT_EQ(parse_fsck_gfs2_output("Journal #3 (\"journal2\") is dirty\n", false).dirty_journals,
+            std::set<int>{2});
 }
 
 }  // namespace gfs2_check_test

@@ -15,7 +15,7 @@ namespace {
 // The timeout is short, because even a stuck node answers quickly or not at all, and because the injected
 // faults stay active during the wait.
 constexpr Duration kLockStateTimeout = 15s;
-constexpr const char* kNoAnswer = "no answer within 5 s";
+constexpr const char* kReadTimedOutMessage = "no answer within 5 s";
 
 // The script's background readers must not inherit any file descriptor of the caller, because a reader that
 // is stuck in the kernel cannot be killed.
@@ -54,20 +54,20 @@ rm -r "$at")sh";
 }  // namespace
 
 std::string lock_state_script(const std::string& debugfs, const StackRow& stack) {
-  return fmt::format("debugfs='{}' no_answer='{}'\nof_stack() {{\n{}\n}}{}", debugfs, kNoAnswer,
+  return fmt::format("debugfs='{}' no_answer='{}'\nof_stack() {{\n{}\n}}{}", debugfs, kReadTimedOutMessage,
                      stack.state_script, kLockStateScript);
 }
 
-std::map<std::string, std::string> missing_answers(const std::string& output) {
+std::map<std::string, std::string> blocked_reads(const std::string& output) {
   std::map<std::string, std::string> out;
-  const std::string end = std::string(": ") + kNoAnswer;
+  const std::string end = std::string(": ") + kReadTimedOutMessage;
   for (const std::string& line : split_lines(output))
     if (line.starts_with("== ") && line.ends_with(end))
-      out[line.substr(3, line.size() - 3 - end.size())] = kNoAnswer;
+      out[line.substr(3, line.size() - 3 - end.size())] = kReadTimedOutMessage;
   return out;
 }
 
-std::string lock_state_name(int node) {
+std::string lock_state_file_name(int node) {
   return fmt::format("node{}.locks", node);
 }
 
@@ -75,7 +75,7 @@ std::map<std::string, std::string> save_lock_state(Cluster& cluster, const fs::p
   std::map<std::string, std::string> missing;
   std::mutex mutex;
   const auto save_node = [&](Node& node) {
-    const std::string name = lock_state_name(node.number());
+    const std::string name = lock_state_file_name(node.number());
     std::map<std::string, std::string> unanswered;
     std::string error_text;
     try {
@@ -85,7 +85,7 @@ std::map<std::string, std::string> save_lock_state(Cluster& cluster, const fs::p
           node.run(lock_state_script("/sys/kernel/debug", stack_of(cluster.topology())), kLockStateTimeout)
               .out;
       write_file(dir / name, text);
-      unanswered = missing_answers(text);
+      unanswered = blocked_reads(text);
     } catch (const std::exception& error) {
       error_text = error.what();
     }

@@ -16,10 +16,10 @@ std::string lock_state_script(const std::string& debugfs = "/sys/kernel/debug",
 
 /// Parses the output of lock_state_script(). Returns the names of the debugfs files whose read blocked, each
 /// with the reason.
-std::map<std::string, std::string> missing_answers(const std::string& output);
+std::map<std::string, std::string> blocked_reads(const std::string& output);
 
 /// Name of the file that save_lock_state() writes for a node.
-std::string lock_state_name(int node);
+std::string lock_state_file_name(int node);
 
 /// Saves the lock state of each running node to `dir`: the output of the stack's state_script, and the kernel
 /// stacks of tasks in uninterruptible sleep. Returns the parts that could not be saved, each with the reason;

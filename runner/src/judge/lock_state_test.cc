@@ -31,12 +31,12 @@ TEST(LockState, BlockedFileDoesNotAffectOthers) {
   const fs::path blocks = debugfs.path() / "o2net/stats";
   ASSERT_EQ(::mkfifo(blocks.c_str(), 0600), 0);
   const std::string script = "TMPDIR=/tmp\n" + lock_state_script(debugfs.path().native());
-  const RunOutput out = run_program({"sh", "-c", script}, Deadline::in(30s));
+  const ProgramResult out = run_program({"sh", "-c", script}, Deadline::in(30s));
   const UniqueFd release_reader(::open(blocks.c_str(), O_RDWR | O_CLOEXEC));
   EXPECT_TRUE(out.status.ok()) << out.out;
   EXPECT_THAT(out.out, HasSubstr("== o2dlm/A/locking_state\na lock resource\n"));
   EXPECT_THAT(out.out, HasSubstr("== o2hb/livenodes\n1 2 3\n"));
-  EXPECT_THAT(missing_answers(out.out), ElementsAre(Pair("o2net/stats", HasSubstr("no answer"))));
+  EXPECT_THAT(blocked_reads(out.out), ElementsAre(Pair("o2net/stats", HasSubstr("no answer"))));
 }
 
 }  // namespace lock_state_test

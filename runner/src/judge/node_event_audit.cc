@@ -13,25 +13,25 @@ namespace o2lab {
 
 namespace {
 
-struct NodeEvent {
+struct NodeUpDownEvent {
   int observer = 0;
   int node = 0;
   std::string region;  ///< the heartbeat region; empty for a global event, which covers all regions
   bool up = false;
 };
 
-std::optional<NodeEvent> node_event(const Event& event) {
+std::optional<NodeUpDownEvent> parse_node_up_down_event(const Event& event) {
   if (!event.is(event_type::kMembershipChange)) return std::nullopt;
   const std::string number = event.fields.value("node", "");
   if (number.empty()) return std::nullopt;
   const bool global = event.fields.value("class", "") == "global";
-  return NodeEvent{event.node, std::stoi(number), global ? "" : event.fields.value("region", "?"),
-                   event.fields.value("event", "") == "up"};
+  return NodeUpDownEvent{event.node, std::stoi(number), global ? "" : event.fields.value("region", "?"),
+                         event.fields.value("event", "") == "up"};
 }
 
 /// Number of lost events in a line "CPU:0 [LOST 12 EVENTS]", which trace_pipe prints when its reader was too
 /// slow (print_trace_line() in kernel/trace/trace.c). Counts 1 if the line has no number.
-std::optional<uint64_t> lost_count(const Event& event) {
+std::optional<uint64_t> parse_lost_trace_event_count(const Event& event) {
   if (!event.is(event_type::kTraceLine)) return std::nullopt;
   const std::string text = event.fields.value("text", "");
   const size_t at = text.find("[LOST ");
@@ -40,7 +40,7 @@ std::optional<uint64_t> lost_count(const Event& event) {
 }
 
 /// The up and down events that one node has received about the other nodes.
-struct Observer {
+struct EventsReceivedByNode {
   bool running = false;
   std::map<int, Event> last;  ///< the most recent global up or down event, by the node that it concerns
 };
@@ -48,27 +48,27 @@ struct Observer {
 }  // namespace
 
 bool is_membership_event(const Event& event) {
-  return event.is(event_type::kPowerOn) || event.is(event_type::kNodeGone) || node_event(event).has_value() ||
-         lost_count(event).has_value();
+  return event.is(event_type::kPowerOn) || event.is(event_type::kNodeGone) ||
+         parse_node_up_down_event(event).has_value() || parse_lost_trace_event_count(event).has_value();
 }
 
-std::map<int, uint64_t> lost_events(const std::vector<Event>& timeline) {
+std::map<int, uint64_t> lost_trace_events_by_node(const std::vector<Event>& timeline) {
   std::map<int, uint64_t> out;
   for (const Event& event : timeline)
-    if (const auto lost = lost_count(event)) out[event.node] += *lost;
+    if (const auto lost = parse_lost_trace_event_count(event)) out[event.node] += *lost;
   return out;
 }
 
-AuditResult audit_node_events(const std::vector<Event>& timeline) {
+AuditResult audit_up_down_events_alternate(const std::vector<Event>& timeline) {
   AuditResult result;
-  result.name = kNodeEventsAlternate;
+  result.name = kUpDownEventsAlternateAuditName;
   std::map<std::tuple<int, int, std::string>, bool> up;
-  const std::map<int, uint64_t> lost = lost_events(timeline);
+  const std::map<int, uint64_t> lost = lost_trace_events_by_node(timeline);
   size_t seen = 0;
   for (const Event& event : timeline) {
     if (event.is(event_type::kPowerOn))
       std::erase_if(up, [&](const auto& entry) { return std::get<0>(entry.first) == event.node; });
-    const auto received = node_event(event);
+    const auto received = parse_node_up_down_event(event);
     // A node whose trace buffer overflowed is not checked, because a seemingly missing up or down event may
     // only have been lost.
     if (!received || lost.count(received->observer) > 0) continue;
@@ -90,10 +90,10 @@ AuditResult audit_node_events(const std::vector<Event>& timeline) {
   return result;
 }
 
-std::vector<std::string> unheard_deaths(const std::vector<Event>& timeline) {
-  std::map<int, Observer> observers;
+std::vector<std::string> unnoticed_deaths(const std::vector<Event>& timeline) {
+  std::map<int, EventsReceivedByNode> observers;
   std::map<int, Event> deaths;
-  const std::map<int, uint64_t> lost = lost_events(timeline);
+  const std::map<int, uint64_t> lost = lost_trace_events_by_node(timeline);
   for (const Event& event : timeline) {
     if (event.is(event_type::kPowerOn)) {
       observers[event.node] = {.running = true, .last = {}};
@@ -103,7 +103,7 @@ std::vector<std::string> unheard_deaths(const std::vector<Event>& timeline) {
       observers[event.node].running = false;
       deaths.insert_or_assign(event.node, event);
     }
-    if (const auto received = node_event(event); received && received->region.empty())
+    if (const auto received = parse_node_up_down_event(event); received && received->region.empty())
       observers[received->observer].last.insert_or_assign(received->node, event);
   }
   std::vector<std::string> out;
@@ -113,7 +113,7 @@ std::vector<std::string> unheard_deaths(const std::vector<Event>& timeline) {
     for (const auto& [number, observer] : observers) {
       const auto last = observer.last.find(dead);
       if (!observer.running || last == observer.last.end() || lost.count(number) > 0) continue;
-      if (node_event(last->second)->up)
+      if (parse_node_up_down_event(last->second)->up)
         uninformed.push_back(number);
       else if (last->second.at > death.at && (first == nullptr || last->second.at < first->at))
         first = &last->second;
@@ -127,12 +127,13 @@ std::vector<std::string> unheard_deaths(const std::vector<Event>& timeline) {
   return out;
 }
 
-std::string gap_in_node_events(const std::vector<Event>& timeline) {
+std::string node_events_incomplete_reason(const std::vector<Event>& timeline) {
   if (std::ranges::none_of(timeline, [](const Event& event) { return event.is(event_type::kNodeGone); }))
     return "";
-  if (std::ranges::none_of(timeline, [](const Event& event) { return node_event(event).has_value(); }))
+  if (std::ranges::none_of(timeline,
+                           [](const Event& event) { return parse_node_up_down_event(event).has_value(); }))
     return "a node died, but the kernels traced no node events";
-  const std::map<int, uint64_t> lost = lost_events(timeline);
+  const std::map<int, uint64_t> lost = lost_trace_events_by_node(timeline);
   return lost.empty() ? "" : fmt::format("node{} is not judged, its trace lost events", lost.begin()->first);
 }
 

@@ -48,7 +48,7 @@ TEST(NodeEventAudit, AcceptsAlternatingUpAndDown) {
       .receives_event(1, 3, "down", "A")
       .receives_event(1, 3, "down")
       .receives_event(1, 3, "up");
-  const AuditResult result = audit_node_events(timeline.events());
+  const AuditResult result = audit_up_down_events_alternate(timeline.events());
   EXPECT_THAT(result.findings, IsEmpty());
   EXPECT_EQ(result.looked_at, "13 node events");
 }
@@ -60,26 +60,27 @@ TEST(NodeEventAudit, FindsRepeatedEventByRegion) {
       .receives_event(1, 2, "up", "A")
       .receives_event(1, 2, "up", "B")
       .receives_event(1, 2, "up", "A");
-  EXPECT_THAT(audit_node_events(timeline.events()).findings,
+  EXPECT_THAT(audit_up_down_events_alternate(timeline.events()).findings,
               ElementsAre("node1 got an event that node2 is up in region A, but it already was"));
 }
 
 TEST(NodeEventAudit, FindsDownWithoutUp) {
   Timeline timeline;
   timeline.power_on(1).receives_event(1, 2, "down");
-  EXPECT_THAT(audit_node_events(timeline.events()).findings,
+  EXPECT_THAT(audit_up_down_events_alternate(timeline.events()).findings,
               ElementsAre("node1 got an event that node2 is down, but it was not up before"));
-  EXPECT_THAT(audit_node_events(timeline.events()).wrong_since, ElementsAre(timeline.events().back().at));
+  EXPECT_THAT(audit_up_down_events_alternate(timeline.events()).wrong_since,
+              ElementsAre(timeline.events().back().at));
 }
 
 TEST(NodeEventAudit, RebootedObserverStartsAgain) {
   Timeline timeline;
   timeline.all_up().gone(1).power_on(1).receives_event(1, 2, "up");
-  EXPECT_THAT(audit_node_events(timeline.events()).findings, IsEmpty());
+  EXPECT_THAT(audit_up_down_events_alternate(timeline.events()).findings, IsEmpty());
 }
 
 TEST(NodeEventAudit, SkipsWithoutEvents) {
-  EXPECT_EQ(audit_node_events({}).outcome, AuditResult::Outcome::skip);
+  EXPECT_EQ(audit_up_down_events_alternate({}).outcome, AuditResult::Outcome::skip);
 }
 
 TEST(NodeEventAudit, DoesNotJudgeNodesThatLostEvents) {
@@ -91,23 +92,23 @@ TEST(NodeEventAudit, DoesNotJudgeNodesThatLostEvents) {
       .receives_event(1, 2, "up");
   timeline.loses(1, "CPU:0 [LOST EVENTS]").receives_event(2, 1, "up");
   for (const Event& event : timeline.events()) EXPECT_TRUE(is_membership_event(event));
-  AuditResult result = audit_node_events(timeline.events());
+  AuditResult result = audit_up_down_events_alternate(timeline.events());
   EXPECT_THAT(result.findings, IsEmpty());
   EXPECT_EQ(result.outcome, AuditResult::Outcome::skip);
   EXPECT_EQ(result.looked_at, "1 node events; node1 is not judged, its trace lost 13 events");
-  result = audit_node_events(timeline.receives_event(2, 1, "up").events());
+  result = audit_up_down_events_alternate(timeline.receives_event(2, 1, "up").events());
   EXPECT_THAT(result.findings, ElementsAre(HasSubstr("node2 got an event that node1 is up")));
 }
 
 TEST(UnheardDeaths, IgnoresSurvivorsThatLostEvents) {
   Timeline timeline;
   timeline.all_up().gone(3).receives_event(2, 3, "down").loses(1, "CPU:0 [LOST 3 EVENTS]");
-  EXPECT_THAT(unheard_deaths(timeline.events()), IsEmpty());
+  EXPECT_THAT(unnoticed_deaths(timeline.events()), IsEmpty());
 }
 
 TEST(UnheardDeaths, ReportsDeathThatNoSurvivorNoticed) {
   Timeline timeline;
-  EXPECT_THAT(unheard_deaths(timeline.all_up().gone(3).events()),
+  EXPECT_THAT(unnoticed_deaths(timeline.all_up().gone(3).events()),
               ElementsAre("node1 got no event that node3 is down; no other node got one, either",
                           "node2 got no event that node3 is down; no other node got one, either"));
 }
@@ -115,10 +116,10 @@ TEST(UnheardDeaths, ReportsDeathThatNoSurvivorNoticed) {
 TEST(UnheardDeaths, ReportsSurvivorWithoutAnEvent) {
   Timeline timeline;
   timeline.all_up().gone(3).receives_event(2, 3, "down");
-  EXPECT_THAT(unheard_deaths(timeline.events()),
+  EXPECT_THAT(unnoticed_deaths(timeline.events()),
               ElementsAre(HasSubstr("node1 got no event that node3 is down")));
   timeline.receives_event(1, 3, "down");
-  EXPECT_THAT(unheard_deaths(timeline.events()), IsEmpty());
+  EXPECT_THAT(unnoticed_deaths(timeline.events()), IsEmpty());
 }
 
 TEST(UnheardDeaths, IgnoresNodesThatNeverSawItUp) {
@@ -129,13 +130,13 @@ TEST(UnheardDeaths, IgnoresNodesThatNeverSawItUp) {
       .receives_event(2, 3, "up")
       .gone(3)
       .receives_event(2, 3, "down");
-  EXPECT_THAT(unheard_deaths(timeline.events()), IsEmpty());
+  EXPECT_THAT(unnoticed_deaths(timeline.events()), IsEmpty());
 }
 
 TEST(UnheardDeaths, IgnoresNodesThatCameBack) {
   Timeline timeline;
   timeline.all_up().gone(3).receives_event(2, 3, "down").power_on(3).receives_event(2, 3, "up");
-  EXPECT_THAT(unheard_deaths(timeline.events()), IsEmpty());
+  EXPECT_THAT(unnoticed_deaths(timeline.events()), IsEmpty());
 }
 
 }  // namespace node_event_audit_test

@@ -13,13 +13,13 @@ namespace o2lab {
 
 namespace {
 
-bool has(const std::string& text, const std::string& part) {
+bool contains_nonempty_part(const std::string& text, const std::string& part) {
   return !part.empty() && contains(text, part);
 }
 
 bool classify_as_kernel_report(Finding& finding, const CaseResult& result) {
   for (const CaseKernelReport& report : result.kernel_reports) {
-    if (!has(finding.text, report.title)) continue;
+    if (!contains_nonempty_part(finding.text, report.title)) continue;
     finding.kind = FindingKind::kernel_report;
     finding.nodes = {report.node};
     finding.at = report.at;
@@ -31,7 +31,7 @@ bool classify_as_kernel_report(Finding& finding, const CaseResult& result) {
 
 /// Returns when the problem behind an audit finding began: the time in the event, or else the start of the
 /// audit.
-TimePoint wrong_since(const CaseResult& result, const Event& audit, size_t finding) {
+TimePoint audit_problem_start_time(const CaseResult& result, const Event& audit, size_t finding) {
   const auto ages = audit.fields.find("wrong_for_ns");
   if (ages != audit.fields.end() && ages->is_array() && finding < ages->size())
     return audit.at - Duration((*ages)[finding].get<int64_t>());
@@ -44,10 +44,10 @@ bool classify_as_audit_finding(Finding& finding, const CaseResult& result, const
   int dead = 0;
   int survivor = 0;
   if (const size_t at = finding.text.find("node"), by = finding.text.find(" after node");
-      has(finding.text, " wrote to ") && by != std::string::npos &&
+      contains_nonempty_part(finding.text, " wrote to ") && by != std::string::npos &&
       std::sscanf(finding.text.c_str() + at, "node%d wrote to", &dead) == 1 &&
       std::sscanf(finding.text.c_str() + by, " after node%d had begun to recover it", &survivor) == 1) {
-    finding.audit = kNoWriteAfterFence;
+    finding.audit = kNoWriteAfterFenceAuditName;
     finding.nodes = {dead, survivor};
     finding.kind = FindingKind::audit;
   }
@@ -55,11 +55,12 @@ bool classify_as_audit_finding(Finding& finding, const CaseResult& result, const
     if (!e.is(event_type::kAudit) || !e.fields.contains("findings")) continue;
     const nlohmann::json& found = e.fields["findings"];
     for (size_t i = 0; i < found.size(); ++i) {
-      if (!found[i].is_string() || !has(finding.text, found[i].get<std::string>())) continue;
+      if (!found[i].is_string() || !contains_nonempty_part(finding.text, found[i].get<std::string>()))
+        continue;
       finding.kind = FindingKind::audit;
       finding.audit = e.fields.value("name", "");
       finding.seen = found[i].get<std::string>();
-      finding.at = wrong_since(result, e, i);
+      finding.at = audit_problem_start_time(result, e, i);
       return true;
     }
   }
@@ -71,8 +72,8 @@ bool classify_as_death(Finding& finding, const std::vector<Event>& events) {
   if (const size_t at = finding.text.find("node ");
       at != std::string::npos && std::sscanf(finding.text.c_str() + at, "node %d died", &node) == 1)
     for (const Event& e : events)
-      if (e.is(event_type::kDeath) && e.node == node &&
-          has(finding.text, "by " + e.fields.value("cause", "?"))) {
+      if (e.is(event_type::kNodeDied) && e.node == node &&
+          contains_nonempty_part(finding.text, "by " + e.fields.value("cause", "?"))) {
         finding.kind = FindingKind::death;
         finding.nodes = {node};
         finding.at = e.at;
@@ -84,7 +85,8 @@ bool classify_as_death(Finding& finding, const std::vector<Event>& events) {
 
 /// Returns the expected deaths that did not happen in time, unless the case was aborted before their
 /// deadline.
-std::vector<Finding> missing_deaths(const CaseResult& result, const std::vector<Event>& events) {
+std::vector<Finding> expected_deaths_that_did_not_occur(const CaseResult& result,
+                                                        const std::vector<Event>& events) {
   std::vector<Finding> out;
   for (const Event& e : events) {
     if (!e.is(event_type::kExpectedDeath)) continue;
@@ -92,7 +94,7 @@ std::vector<Finding> missing_deaths(const CaseResult& result, const std::vector<
     const TimePoint latest = e.at + Duration(e.fields.value("to_ns", int64_t{0}));
     const bool settled = std::any_of(events.begin(), events.end(), [&](const Event& d) {
       if (d.at < e.at || d.at > latest || d.node != e.node) return false;
-      return (d.is(event_type::kDeath) && d.fields.value("cause", "") == cause) ||
+      return (d.is(event_type::kNodeDied) && d.fields.value("cause", "") == cause) ||
              d.is(event_type::kPowerOff);
     });
     if (latest >= result.ended || settled) continue;
@@ -107,7 +109,7 @@ std::vector<Finding> missing_deaths(const CaseResult& result, const std::vector<
 }
 
 /// Returns when the case was aborted, which is when the lab began to power off running nodes.
-TimePoint aborted_at(const CaseResult& result, const std::vector<Event>& events) {
+TimePoint case_abort_time(const CaseResult& result, const std::vector<Event>& events) {
   TimePoint at = result.ended;
   for (const Event& e : events)
     if (e.is(event_type::kPowerOff) && e.at < at &&
@@ -121,14 +123,15 @@ TimePoint aborted_at(const CaseResult& result, const std::vector<Event>& events)
 
 /// Estimates when a finding was made: at the start of the step that its text names, or else at the time when
 /// the case was aborted.
-TimePoint noticed_at(const Finding& finding, const CaseResult& result, const std::vector<Event>& events) {
+TimePoint estimate_finding_time(const Finding& finding, const CaseResult& result,
+                                const std::vector<Event>& events) {
   constexpr std::string_view mark = "(while: ";
   if (const size_t step = finding.text.find(mark); step != std::string::npos)
     for (auto e = events.rbegin(); e != events.rend(); ++e)
       if (const std::string text = e->fields.value("text", "");
           e->is(event_type::kCaseStep) && finding.text.compare(step + mark.size(), text.size(), text) == 0)
         return e->at;
-  return aborted_at(result, events);
+  return case_abort_time(result, events);
 }
 
 }  // namespace
@@ -143,15 +146,16 @@ std::vector<Finding> findings_of(const CaseResult& result, const std::vector<Eve
         classify_as_audit_finding(finding, result, events))
       continue;
     finding.kind = FindingKind::check;
-    finding.at = noticed_at(finding, result, events);
+    finding.at = estimate_finding_time(finding, result, events);
   }
   for (const Event& e : events) {
-    if (!e.is(event_type::kCaseInterval) || e.fields.value("ok", true)) continue;
+    if (!e.is(event_type::kIntervalMeasured) || e.fields.value("ok", true)) continue;
     out.push_back({e.fields.value("name", "")});
     out.back().kind = FindingKind::interval;
     out.back().at = e.at;
   }
-  for (Finding& missing : missing_deaths(result, events)) out.push_back(std::move(missing));
+  for (Finding& missing : expected_deaths_that_did_not_occur(result, events))
+    out.push_back(std::move(missing));
   return out;
 }
 

@@ -137,7 +137,7 @@ std::string case_dir_name(const std::string& full_name) {
   return "cases/" + name;
 }
 
-void CaseResult::fact(const std::string& key, double value) {
+void CaseResult::add_metric(const std::string& key, double value) {
   if (std::isfinite(value)) facts[key] = value;
 }
 

@@ -180,9 +180,9 @@ struct CaseResult {
 
   /// Stores a metric in results.json, verdict.json and junit.xml. A row in report/columns.cc adds it to the
   /// HTML report. `key` is snake_case and ends in the unit. A value that is not finite is ignored.
-  void fact(const std::string& key, double value);
-  //ALIAS /// Name in earlier releases.
-  //ALIAS void fact(const std::string& key, double value) { add_metric(key, value); }
+  void add_metric(const std::string& key, double value);
+  /// Name in earlier releases.
+  void fact(const std::string& key, double value) { add_metric(key, value); }
   std::string full_name() const { return suite + "." + name; }
   /// Returns the directory of the case's files: `dir`, or case_dir_name() if that is empty.
   std::string folder() const;

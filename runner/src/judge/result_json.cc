@@ -14,7 +14,7 @@ using nlohmann::json;
 
 /// The enum value whose name is `text`.
 template <class E>
-E value_of(const std::string& text, std::initializer_list<E> all) {
+E enum_from_json_name(const std::string& text, std::initializer_list<E> all) {
   for (const E value : all)
     if (text == name_of(value)) return value;
   throw std::invalid_argument(fmt::format("unknown word \"{}\"", text));
@@ -34,9 +34,9 @@ std::optional<Duration> duration_or_none(const json& in, const char* key) {
 
 FindingKind finding_kind_named(const std::string& name) {
   using Kind = FindingKind;
-  return value_of(name, {Kind::note, Kind::check, Kind::timeout, Kind::interval, Kind::kernel_report,
-                         Kind::missing_report, Kind::death, Kind::missing_death, Kind::audit,
-                         Kind::missing_finding, Kind::lab});
+  return enum_from_json_name(name, {Kind::note, Kind::check, Kind::timeout, Kind::interval,
+                                    Kind::kernel_report, Kind::missing_report, Kind::death,
+                                    Kind::missing_death, Kind::audit, Kind::missing_finding, Kind::lab});
 }
 
 void to_json(json& out, const Finding& f) {
@@ -99,8 +99,8 @@ void to_json(json& out, const AuditResult& a) {
 void from_json(const json& in, AuditResult& a) {
   using Outcome = AuditResult::Outcome;
   a.name = in.at("name");
-  a.outcome = value_of(in.at("result").get<std::string>(),
-                       {Outcome::pass, Outcome::fail, Outcome::expected, Outcome::skip});
+  a.outcome = enum_from_json_name(in.at("result").get<std::string>(),
+                                  {Outcome::pass, Outcome::fail, Outcome::expected, Outcome::skip});
   a.looked_at = in.value("looked_at", "");
   a.findings = in.value("findings", std::vector<std::string>{});
   a.took = Duration(in.value("took_ns", int64_t{0}));
@@ -187,13 +187,13 @@ void from_json(const json& in, CaseResult& c) {
   const json kernels = in.value("kernels", json::object());
   for (const auto& [node, kernel] : kernels.items()) c.kernels[std::stoi(node)] = kernel;
   if (const auto at = in.find("cluster"); at != in.end()) c.cluster = at->get<ClusterSettings>();
-  c.verdict = value_of(in.at("verdict").get<std::string>(),
-                       {Verdict::pass, Verdict::fail, Verdict::skip, Verdict::error});
+  c.verdict = enum_from_json_name(in.at("verdict").get<std::string>(),
+                                  {Verdict::pass, Verdict::fail, Verdict::skip, Verdict::error});
   const json& failure = in.at("failure_class");
-  c.failure = failure.is_null()
-                  ? FailureClass::none
-                  : value_of(failure.get<std::string>(), {FailureClass::kernel, FailureClass::expectation,
-                                                          FailureClass::timeout, FailureClass::infra});
+  c.failure = failure.is_null() ? FailureClass::none
+                                : enum_from_json_name(failure.get<std::string>(),
+                                                      {FailureClass::kernel, FailureClass::expectation,
+                                                       FailureClass::timeout, FailureClass::infra});
   c.messages = in.at("messages").get<std::vector<Finding>>();
   c.lab = in.value("lab", 0);
   c.seed = in.value("seed", uint64_t{0});

@@ -19,7 +19,7 @@ inline CaseResult recorded(const std::string& full_name, const Recording& record
   CaseResult out;
   out.suite = full_name.substr(0, full_name.find('.'));
   out.name = full_name.substr(full_name.find('.') + 1);
-  record.into(out);
+  record.copy_to(out);
   out.verdict = out.failure == FailureClass::none ? Verdict::pass : Verdict::fail;
   return out;
 }

@@ -19,19 +19,19 @@ struct SbdMessage {
   /// if no node of the lab has that name.
   int from = 0, to = 0;
   Kind kind = Kind::test;
-  TimePoint at;  ///< when the write of the message reached the disk
+  TimePoint written_at;  ///< when the write of the message reached the disk
   /// The time from which the sender may assume that the receiver has obeyed the message. It is the time of
   /// the write plus the msgwait timeout in the sbd header.
-  TimePoint takes_effect;
-  std::optional<TimePoint> read;  ///< when the receiver first read the message
+  TimePoint assumed_obeyed_at;
+  std::optional<TimePoint> first_read_at;  ///< when the receiver first read the message
 
   /// True if the receiver must stop when it reads the message.
-  bool kills() const { return kind == Kind::reset || kind == Kind::off || kind == Kind::crashdump; }
+  bool is_fatal() const { return kind == Kind::reset || kind == Kind::off || kind == Kind::crashdump; }
 };
 
 /// How much too early the sender of an sbd message may consider the msgwait timeout expired. The sender waits
 /// by its own clock, which gains up to 0.7 s in 30 s on a busy host.
-inline constexpr Duration kSbdClockGain = std::chrono::seconds(1);
+inline constexpr Duration kMaxSbdSenderClockDrift = std::chrono::seconds(1);
 
 const char* name_of(SbdMessage::Kind kind);
 

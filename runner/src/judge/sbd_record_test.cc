@@ -48,9 +48,9 @@ TEST(SbdRecord, ReadsMessagesWithSenderReceiverAndTime) {
   EXPECT_EQ(found[0].from, 1);
   EXPECT_EQ(found[0].to, 2);
   EXPECT_EQ(found[0].kind, SbdMessage::Kind::reset);
-  EXPECT_TRUE(found[0].kills());
-  EXPECT_EQ(found[0].at, from_ns(41'000'000));
-  EXPECT_EQ(found[0].takes_effect, from_ns(30'041'000'000));
+  EXPECT_TRUE(found[0].is_fatal());
+  EXPECT_EQ(found[0].written_at, from_ns(41'000'000));
+  EXPECT_EQ(found[0].assumed_obeyed_at, from_ns(30'041'000'000));
 }
 
 /// A node reads a mailbox.
@@ -71,7 +71,7 @@ TEST(SbdRecord, FindsWhenTheReceiverReadsAMessage) {
   };
   const auto found = sbd_messages(record);
   ASSERT_EQ(found.size(), 1U);
-  EXPECT_EQ(found[0].read, from_ns(61'000'000))
+  EXPECT_EQ(found[0].first_read_at, from_ns(61'000'000))
       << "reads by the sender, of other sectors and of other disks do not count";
 }
 
@@ -82,7 +82,7 @@ TEST(SbdRecord, OverwrittenMessageIsNotRead) {
   };
   const auto found = sbd_messages(record);
   ASSERT_EQ(found.size(), 1U);
-  EXPECT_FALSE(found[0].read);
+  EXPECT_FALSE(found[0].first_read_at);
 }
 
 TEST(SbdRecord, MessageTakesEffectOnlyAfterMsgwait) {
@@ -103,9 +103,9 @@ TEST(SbdRecord, TestAndExitDoNotKill) {
                             mail(0, 3, "node1", 5), mail(0, 9, "node1", 6)}}};
   const auto found = sbd_messages(record);
   ASSERT_EQ(found.size(), 3U) << "9 is no valid message";
-  EXPECT_FALSE(found[0].kills());
-  EXPECT_FALSE(found[1].kills());
-  EXPECT_TRUE(found[2].kills());
+  EXPECT_FALSE(found[0].is_fatal());
+  EXPECT_FALSE(found[1].is_fatal());
+  EXPECT_TRUE(found[2].is_fatal());
   EXPECT_EQ(found[2].to, 7);
 }
 

@@ -13,7 +13,7 @@
 
 namespace o2lab {
 
-inline constexpr const char* kDownWasSilent = "a_node_called_down_was_silent";
+inline constexpr const char* kDownNodeStoppedHeartbeatAuditName = "a_node_called_down_was_silent";
 
 /// For disk heartbeat: checks each region DOWN event of node A about node B (o2hb_node_event of class region;
 /// the event for the whole node follows from the last region) against the recorded writes of B's block, by
@@ -27,13 +27,15 @@ inline constexpr const char* kDownWasSilent = "a_node_called_down_was_silent";
 ///
 /// If B was silent, A may have read the block at most dead threshold + 2 times. More reads mean that A
 /// noticed too late, however slow the host is. B must also have stopped, or have been under a fault that
-/// ended at most `kFaultLead` before its last heartbeat. Otherwise B's heartbeat stopped for no reason.
+/// ended at most `kMaxFaultEffectDelay` before its last heartbeat. Otherwise B's heartbeat stopped for no
+/// reason.
 ///
 /// Not judged, but counted in `looked_at`: events from before the case (restored from a checkpoint), events
 /// that A's clock cannot place, nodes A with a clock fault, nodes B without a recorded heartbeat, regions on
 /// an unknown volume. If no o2hb_beat tells which of several volumes a region is on, one that justifies the
-/// DOWN is enough. `timeline`: from on_host_clock(). `regions`: by volume.
-AuditResult audit_silence(const std::vector<Event>& timeline, const DiskRecord& record,
-                          const std::map<int, HeartbeatRegion>& regions);
+/// DOWN is enough. `timeline`: from convert_event_times_to_host_clock(). `regions`: by volume.
+AuditResult audit_down_nodes_stopped_heartbeating(const std::vector<Event>& timeline,
+                                                  const DiskRecord& record,
+                                                  const std::map<int, HeartbeatRegion>& regions);
 
 }  // namespace o2lab

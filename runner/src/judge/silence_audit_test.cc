@@ -75,7 +75,7 @@ class Lab {
     events.push_back({at(t), node, source, kind, std::move(fields), 0});
     return *this;
   }
-  AuditResult audit() const { return audit_silence(events, record, {{0, kRegion}}); }
+  AuditResult audit() const { return audit_down_nodes_stopped_heartbeating(events, record, {{0, kRegion}}); }
   std::vector<Event> events;
   DiskRecord record;
 };

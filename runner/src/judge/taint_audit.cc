@@ -15,7 +15,7 @@ namespace {
 /// lockup (Documentation/admin-guide/tainted-kernels.rst).
 constexpr std::pair<unsigned, char> kFaultTaints[] = {{5, 'B'}, {7, 'D'}, {9, 'W'}, {14, 'L'}};
 
-std::string fault_taints(Node& node) {
+std::string read_error_taint_flags(Node& node) {
   const std::string text = node.sh("cat /proc/sys/kernel/tainted");
   const uint64_t bits = std::strtoull(text.c_str(), nullptr, 10);
   std::string out;
@@ -26,17 +26,17 @@ std::string fault_taints(Node& node) {
 
 /// Returns true if the node's console has shown a kernel error report since the node was powered on. Waits
 /// for a report that may not have reached the host yet.
-bool has_reported(AuditContext& context, Node& node) try {
-  context.hub->wait(
+bool console_showed_kernel_report(AuditContext& context, Node& node) try {
+  context.wait_hub->wait(
       "a report on the console", Deadline::in(10s),
       [&] {
         node.flush_reports();
         CaseResult so_far;
-        context.record.into(so_far);
+        context.record.copy_to(so_far);
         const auto is_own = [&](const CaseKernelReport& one) {
-          return one.node == node.number() && one.at >= node.asked_at();
+          return one.node == node.number() && one.at >= node.power_on_time();
         };
-        return Seen{std::ranges::any_of(so_far.kernel_reports, is_own), "none"};
+        return PredicateResult{std::ranges::any_of(so_far.kernel_reports, is_own), "none"};
       },
       250ms, WaitHub::Ask::polled);
   return true;
@@ -54,9 +54,9 @@ void audit_taint(AuditContext& context, AuditResult& result) {
   const auto taints_of = [&](const Node& node) -> std::string& {
     return taints.at(static_cast<size_t>(node.number()));
   };
-  on_each(nodes, [&](Node& node) { taints_of(node) = fault_taints(node); });
+  on_each(nodes, [&](Node& node) { taints_of(node) = read_error_taint_flags(node); });
   for (Node* node : nodes) {
-    if (taints_of(*node).empty() || has_reported(context, *node)) continue;
+    if (taints_of(*node).empty() || console_showed_kernel_report(context, *node)) continue;
     const std::string logged = trimmed(node->run("dmesg | grep -E -m 1 'WARNING:|BUG:|Oops'").out, " \n");
     result.findings.push_back(fmt::format("{} is tainted ({}) by a report that its console did not show: {}",
                                           node->name(), taints_of(*node),

@@ -46,22 +46,22 @@ std::string fault_label(const Event& e, const char* description) {
   return out;
 }
 
-class Spans {
+class TimeSpanBuilder {
  public:
-  explicit Spans(TimePoint to) : to_(to) {}
+  explicit TimeSpanBuilder(TimePoint to) : to_(to) {}
 
   void begin(const std::string& key, Span span) {
     if (open_.count(key) > 0) return;
     open_[key] = out_.size();
     span.to = to_;
-    span.open = true;
+    span.still_in_progress = true;
     out_.push_back(std::move(span));
   }
   void end(const std::string& key, TimePoint at) {
     const auto found = open_.find(key);
     if (found == open_.end()) return;
     out_[found->second].to = at;
-    out_[found->second].open = false;
+    out_[found->second].still_in_progress = false;
     open_.erase(found);
   }
   void end_all(const std::string& prefix, TimePoint at) {
@@ -98,7 +98,7 @@ class Spans {
 
 /// Records a span for the time in which a node's wall clock is wrong: from a clock jump until a jump back
 /// cancels it.
-void track_clock_steps(Spans& spans, const Event& e, std::map<int, int64_t>& clock_offsets) {
+void track_clock_steps(TimeSpanBuilder& spans, const Event& e, std::map<int, int64_t>& clock_offsets) {
   if (e.is(event_type::kNodeGone)) clock_offsets.erase(e.node);  // the clock is right after a restart
   if (!e.is(event_type::kClockStep)) return;
   const std::string key = fmt::format("node {} clock", e.node);
@@ -115,7 +115,7 @@ void track_clock_steps(Spans& spans, const Event& e, std::map<int, int64_t>& clo
                     e.source});
 }
 
-void track_faults(Spans& spans, const Event& e) {
+void track_faults(TimeSpanBuilder& spans, const Event& e) {
   for (const FaultEventKinds& kinds : kFaults) {
     if (e.kind != kinds.begin && e.kind != kinds.end) continue;
     const std::string kind = fmt::format("fault {} {} ", e.node, kinds.begin);
@@ -130,8 +130,8 @@ void track_faults(Spans& spans, const Event& e) {
   }
 }
 
-void track_peers(Spans& spans, const Event& e) {
-  if (!e.is(event_type::kMembershipChange) && !e.is(event_type::kConnection)) return;
+void track_membership_and_connections(TimeSpanBuilder& spans, const Event& e) {
+  if (!e.is(event_type::kMembershipChange) && !e.is(event_type::kO2netConnectionChanged)) return;
   const int peer = std::atoi(text_field(e, "node").c_str());
   const std::string change = text_field(e, "event");
   if (e.is(event_type::kMembershipChange) && text_field(e, "class") == "global" && peer != e.node) {
@@ -141,7 +141,7 @@ void track_peers(Spans& spans, const Event& e) {
     else if (change == "down")
       spans.end(key, e.at);
   }
-  if (e.is(event_type::kConnection)) {
+  if (e.is(event_type::kO2netConnectionChanged)) {
     const std::string key = fmt::format("node {} connected {}", e.node, peer);
     if (change == "up")
       spans.begin(key, {Span::Kind::connected, e.node, peer, e.at, {}, true, {}, e.source});
@@ -152,12 +152,12 @@ void track_peers(Spans& spans, const Event& e) {
 
 /// The node named in "Begin replay journal (node 3, slot 1) …" or "Begin recovery on domain … for node 3"; 0
 /// if there is none.
-int node_recovered(const std::string& text) {
+int parse_recovered_node_number(const std::string& text) {
   const size_t at = text.rfind("node ");
   return at == std::string::npos ? 0 : std::atoi(text.c_str() + at + 5);
 }
 
-void track_recoveries(Spans& spans, const Event& e) {
+void track_recoveries(TimeSpanBuilder& spans, const Event& e) {
   if (!e.is(event_type::kConsoleLine)) return;
   const std::string text = text_field(e, "text");
   const auto has = [&](const char* part) { return contains(text, part); };
@@ -168,31 +168,33 @@ void track_recoveries(Spans& spans, const Event& e) {
     if (!has(begin) && !has(end)) continue;
     const std::string key = fmt::format("node {} {}", e.node, label);
     if (has(begin))
-      spans.begin(key, {Span::Kind::recovery, e.node, node_recovered(text), e.at, {}, true, label, e.source});
+      spans.begin(
+          key,
+          {Span::Kind::recovery, e.node, parse_recovered_node_number(text), e.at, {}, true, label, e.source});
     if (has(end)) spans.end(key, e.at);
   }
 }
 
 /// Tracks the members and recoveries of fs/dlm. fs/dlm also logs a recovery when nodes join and leave, so a
 /// recovery span begins only with the removal of a member.
-void track_lockspaces(Spans& spans, const Event& e) {
-  const std::optional<DlmLine> line = dlm_line_of(e);
+void track_lockspaces(TimeSpanBuilder& spans, const Event& e) {
+  const std::optional<DlmLine> line = parse_dlm_line(e);
   if (!line || line->member == e.node) return;
   const std::string member = fmt::format("node {} member {} of {}", e.node, line->member, line->lockspace);
   const std::string recovery = fmt::format("node {} recovers {}", e.node, line->lockspace);
-  if (line->says == DlmLine::Says::added)
+  if (line->kind == DlmLine::Kind::added)
     spans.begin(member, {Span::Kind::member, e.node, line->member, e.at, {}, true, {}, e.source});
-  if (line->says == DlmLine::Says::removed) {
+  if (line->kind == DlmLine::Kind::removed) {
     spans.end(member, e.at);
     spans.begin(recovery,
                 {Span::Kind::recovery, e.node, line->member, e.at, {}, true, "lockspace recovery", e.source});
   }
-  if (line->says == DlmLine::Says::recovered) spans.end(recovery, e.at);
+  if (line->kind == DlmLine::Kind::recovered) spans.end(recovery, e.at);
 }
 
 /// Returns the time from the injected fault to the node death that the case expected from it. Returns nullopt
 /// if the death was not expected, or was not caused by fencing.
-std::optional<Duration> since_expected(const std::vector<Event>& events, const Event& death) {
+std::optional<Duration> time_from_fault_to_death(const std::vector<Event>& events, const Event& death) {
   constexpr const char* fences[] = {"quorum",      "disk_timeout", "own_link",
                                     "poison_pill", "watchdog",     "host_power"};
   const std::string cause = text_field(death, "cause");
@@ -202,7 +204,7 @@ std::optional<Duration> since_expected(const std::vector<Event>& events, const E
     if (&e == &death) break;
     if (e.source != event_source::kJudge || e.node != death.node || text_field(e, "cause") != cause) continue;
     if (e.is(event_type::kExpectedDeath)) expectation = &e;
-    if (e.is(event_type::kDeath)) expectation = nullptr;
+    if (e.is(event_type::kNodeDied)) expectation = nullptr;
   }
   if (expectation == nullptr) return {};
   return death.at - expectation->at;
@@ -210,7 +212,7 @@ std::optional<Duration> since_expected(const std::vector<Event>& events, const E
 
 }  // namespace
 
-std::vector<Event> on_host_clock(std::vector<Event> events) {
+std::vector<Event> convert_event_times_to_host_clock(std::vector<Event> events) {
   // The events are read backwards, because the guest_clock event with a node's clock calibration is logged
   // only when that boot of the node ends.
   std::map<std::pair<int, int>, GuestClock> clocks;
@@ -225,7 +227,7 @@ std::vector<Event> on_host_clock(std::vector<Event> events) {
     const auto clock = clocks.find(node_key);
     if (clock == clocks.end() || !e->fields.contains("guest_s")) continue;
     const auto guest = std::llround(e->fields["guest_s"].get<double>() * 1e9);
-    if (const auto moment = clock->second.host(guest, to_ns(e->at))) {
+    if (const auto moment = clock->second.to_host_time(guest, to_ns(e->at))) {
       e->at = from_ns(moment->ns);
       e->fields["error_ns"] = moment->error_ns;
     }
@@ -234,8 +236,8 @@ std::vector<Event> on_host_clock(std::vector<Event> events) {
   return events;
 }
 
-std::vector<Span> spans_of(const std::vector<Event>& events, TimePoint from, TimePoint to) {
-  Spans spans(to);
+std::vector<Span> build_time_spans(const std::vector<Event>& events, TimePoint from, TimePoint to) {
+  TimeSpanBuilder spans(to);
   std::map<int, int64_t> clock_offsets;  // seconds by node
   for (const Event& e : events) {
     if (e.at < from || e.at > to) continue;
@@ -249,15 +251,16 @@ std::vector<Span> spans_of(const std::vector<Event>& events, TimePoint from, Tim
                  text_field(e, "cause"), e.source});
     track_faults(spans, e);
     track_clock_steps(spans, e, clock_offsets);
-    track_peers(spans, e);
+    track_membership_and_connections(spans, e);
     track_recoveries(spans, e);
     track_lockspaces(spans, e);
   }
   return spans.take();
 }
 
-std::vector<DeathTimes> deaths_of(const std::vector<Event>& events, TimePoint from, TimePoint to) {
-  std::vector<DeathTimes> out;
+std::vector<FailoverTiming> measure_failover_timings(const std::vector<Event>& events, TimePoint from,
+                                                     TimePoint to) {
+  std::vector<FailoverTiming> out;
   std::map<int, bool> powered_off;  // by node: powered off by the lab
   for (const Event& e : events) {
     if (e.at < from || e.at > to) continue;
@@ -265,43 +268,43 @@ std::vector<DeathTimes> deaths_of(const std::vector<Event>& events, TimePoint fr
     if (e.is(event_type::kPowerOn)) powered_off.erase(e.node);
     // A death after a power-off event is normally the end of the case. Lab::kill() also causes a power-off
     // event, but logs a power cut fault before it.
-    if (e.is(event_type::kDeath)) {
+    if (e.is(event_type::kNodeDied)) {
       const bool cut = std::any_of(events.begin(), events.end(), [&](const Event& f) {
         return f.node == e.node && f.is(event_type::kPowerCut) && f.at <= e.at && e.at - f.at < 30s;
       });
-      const std::optional<Duration> fence = since_expected(events, e);
+      const std::optional<Duration> fence = time_from_fault_to_death(events, e);
       // A fence by the lab's power switch is also logged as a power-off event.
       if (powered_off.count(e.node) > 0 && !cut && !fence) continue;
-      const DeathTimes death{e.node, text_field(e, "cause"), e.at, fence, {}, {}};
+      const FailoverTiming death{e.node, text_field(e, "cause"), e.at, fence, {}, {}};
       out.push_back(death);
     }
   }
   if (out.empty()) return out;
-  const std::vector<Span> spans = spans_of(events, from, to);
+  const std::vector<Span> spans = build_time_spans(events, from, to);
   const auto ends_with_its_node = [&](const Span& s) {
     return std::any_of(events.begin(), events.end(), [&](const Event& e) {
       return e.node == s.node && e.is(event_type::kNodeGone) && e.at == s.to;
     });
   };
-  const std::vector<Eviction> evictions = evictions_of(events);
-  for (DeathTimes& death : out) {
+  const std::vector<Eviction> evictions = find_lockspace_evictions(events);
+  for (FailoverTiming& death : out) {
     // Evictions are used as well, because nodes that were restored from a checkpoint never log joining the
     // lockspace and so have no membership span.
     for (const Eviction& eviction : evictions)
-      if (eviction.lost == death.node && eviction.member_since <= death.at && eviction.at >= death.at &&
-          eviction.at <= to && !death.detected)
-        death.detected = eviction.at - death.at;
+      if (eviction.evicted_node == death.node && eviction.member_since <= death.at &&
+          eviction.at >= death.at && eviction.at <= to && !death.time_to_detection)
+        death.time_to_detection = eviction.at - death.at;
     for (const Span& s : spans) {
       // Skip survivors without the tracepoints. Also skip those that joined after this death, because their
       // events concern a later death.
-      if (s.kind == Span::Kind::member && s.peer == death.node && !s.open && s.from <= death.at &&
-          s.to >= death.at && !ends_with_its_node(s) &&
-          (!death.detected || s.to - death.at < *death.detected))
-        death.detected = s.to - death.at;
-      if (s.kind == Span::Kind::recovery && !s.open && s.node != death.node &&
+      if (s.kind == Span::Kind::member && s.peer == death.node && !s.still_in_progress &&
+          s.from <= death.at && s.to >= death.at && !ends_with_its_node(s) &&
+          (!death.time_to_detection || s.to - death.at < *death.time_to_detection))
+        death.time_to_detection = s.to - death.at;
+      if (s.kind == Span::Kind::recovery && !s.still_in_progress && s.node != death.node &&
           (s.peer == 0 || s.peer == death.node) && s.from >= death.at && s.from - death.at < 60s &&
-          (!death.recovered || s.to - death.at > *death.recovered))
-        death.recovered = s.to - death.at;
+          (!death.time_to_recovery || s.to - death.at > *death.time_to_recovery))
+        death.time_to_recovery = s.to - death.at;
     }
   }
   return out;

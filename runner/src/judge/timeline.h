@@ -14,7 +14,7 @@ namespace o2lab {
 /// happened, and sorts the events by time. The conversion uses the guest_clock event that is logged at the
 /// end of each boot of a node (console/guest_clock.h). Converted events get the field error_ns with the
 /// uncertainty. Without a guest_clock event, an event keeps its arrival time and has no error_ns.
-std::vector<Event> on_host_clock(std::vector<Event> events);
+std::vector<Event> convert_event_times_to_host_clock(std::vector<Event> events);
 
 /// A period in the timeline of a case.
 struct Span {
@@ -31,29 +31,31 @@ struct Span {
   int peer = 0;
   TimePoint from;
   TimePoint to;
-  bool open = false;   ///< true if no event has ended the span
-  std::string label;   ///< text to display, such as "disk hangs: shared0"
-  std::string source;  ///< source of the event that started the span, such as "disk" or "fault"
+  bool still_in_progress = false;  ///< true if no event has ended the span
+  std::string label;               ///< text to display, such as "disk hangs: shared0"
+  std::string event_source;        ///< source of the event that started the span, such as "disk" or "fault"
 };
 
 /// Finds the spans between `from` and `to` in the timeline of one lab, ordered by start. The event that ends
 /// a fault closes the span with the same node and fields, or else the span of that kind that began last.
-std::vector<Span> spans_of(const std::vector<Event>& events, TimePoint from, TimePoint to);
+std::vector<Span> build_time_spans(const std::vector<Event>& events, TimePoint from, TimePoint to);
 
 /// How long the cluster took to handle the death of a node, measured from the death.
-struct DeathTimes {
+struct FailoverTiming {
   int node = 0;
   std::string cause;  ///< the cause of death, spelled as by name_of(Cause)
   TimePoint at;
   /// For a death by fencing: time from the fault that caused it to the death.
-  std::optional<Duration> since_fault;
-  std::optional<Duration> detected;  ///< time from the death until the first survivor declared the node down
+  std::optional<Duration> time_from_fault;
+  std::optional<Duration>
+      time_to_detection;  ///< time from the death until the first survivor declared the node down
   /// Time from the death to the end of the last journal replay or DLM domain recovery that began within 60 s.
-  std::optional<Duration> recovered;
+  std::optional<Duration> time_to_recovery;
 };
 
 /// Returns the detection and recovery times of each node death between `from` and `to`. The power-off at the
 /// end of the case does not count as a death.
-std::vector<DeathTimes> deaths_of(const std::vector<Event>& events, TimePoint from, TimePoint to);
+std::vector<FailoverTiming> measure_failover_timings(const std::vector<Event>& events, TimePoint from,
+                                                     TimePoint to);
 
 }  // namespace o2lab

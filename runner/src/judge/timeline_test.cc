@@ -22,7 +22,7 @@ Event event(double t, int node, const char* source, const char* kind,
 
 std::vector<Span> of(Span::Kind kind, const std::vector<Event>& events) {
   std::vector<Span> out;
-  for (const Span& s : spans_of(events, at(0), at(100)))
+  for (const Span& s : build_time_spans(events, at(0), at(100)))
     if (s.kind == kind) out.push_back(s);
   return out;
 }
@@ -42,7 +42,7 @@ TEST(Timeline, MovesTraceEventsToTheHostClock) {
       event(152, 2, "trace", "o2hb_beat", {{"guest_s", 20.25}}),
       event(160, 1, "trace", "guest_clock", {{"clock", second}}),
   };
-  const std::vector<Event> out = on_host_clock(events);
+  const std::vector<Event> out = convert_event_times_to_host_clock(events);
   ASSERT_THAT(out, SizeIs(events.size()));
   EXPECT_NEAR(to_seconds(out[1].at.time_since_epoch()), 100.5, 1e-4);
   EXPECT_EQ(out[1].kind, "o2hb_beat") << "it happened before the step, but arrived after it";
@@ -64,7 +64,7 @@ TEST(Timeline, FaultsBeginAndEnd) {
   ASSERT_THAT(faults, SizeIs(3));
   EXPECT_EQ(faults[0].label, "disk hangs: shared0");
   EXPECT_EQ(faults[0].to, at(20));
-  EXPECT_TRUE(faults[1].open) << "shared1 was never released";
+  EXPECT_TRUE(faults[1].still_in_progress) << "shared1 was never released";
   EXPECT_EQ(faults[1].to, at(100));
   EXPECT_EQ(faults[2].node, 3);
   EXPECT_EQ(faults[2].to, at(32)) << "resuming node 2 does not end this fault";
@@ -132,12 +132,12 @@ TEST(Timeline, MembershipEndsWithTheNode) {
 }
 
 TEST(Timeline, MeasuresDetectionAndRecoveryOfADeath) {
-  const auto deaths = deaths_of(a_death(), at(0), at(100));
+  const auto deaths = measure_failover_timings(a_death(), at(0), at(100));
   ASSERT_THAT(deaths, SizeIs(1)) << "the power-off at the end is no death";
   EXPECT_EQ(deaths[0].node, 2);
-  EXPECT_EQ(deaths[0].since_fault, 5500ms);
-  EXPECT_EQ(deaths[0].detected, 7s);
-  EXPECT_EQ(deaths[0].recovered, 10s);
+  EXPECT_EQ(deaths[0].time_from_fault, 5500ms);
+  EXPECT_EQ(deaths[0].time_to_detection, 7s);
+  EXPECT_EQ(deaths[0].time_to_recovery, 10s);
 }
 
 TEST(Timeline, MeasuresFencesFromTheirOwnFault) {
@@ -156,12 +156,12 @@ TEST(Timeline, MeasuresFencesFromTheirOwnFault) {
       event(40, 4, "judge", "death", {{"cause", "disk_timeout"}}),
       event(60, 2, "judge", "death", {{"cause", "quorum"}}),
   };
-  const auto deaths = deaths_of(events, at(0), at(100));
+  const auto deaths = measure_failover_timings(events, at(0), at(100));
   ASSERT_THAT(deaths, SizeIs(4));
-  EXPECT_FALSE(deaths[3].since_fault) << "the expected death had already come";
-  EXPECT_FALSE(deaths[0].since_fault) << "a crash is no fence";
-  EXPECT_EQ(deaths[1].since_fault, 15s) << "measured from the fault that node 2 may die of";
-  EXPECT_FALSE(deaths[2].since_fault) << "the cause is unknown";
+  EXPECT_FALSE(deaths[3].time_from_fault) << "the expected death had already come";
+  EXPECT_FALSE(deaths[0].time_from_fault) << "a crash is no fence";
+  EXPECT_EQ(deaths[1].time_from_fault, 15s) << "measured from the fault that node 2 may die of";
+  EXPECT_FALSE(deaths[2].time_from_fault) << "the cause is unknown";
 }
 
 TEST(Timeline, OnlyEarlierMembersDetectADeath) {
@@ -175,9 +175,9 @@ TEST(Timeline, OnlyEarlierMembersDetectADeath) {
       event(21, 1, "trace", "o2hb_node_event", {{"class", "global"}, {"node", "3"}, {"event", "up"}}),
       event(40, 1, "trace", "o2hb_node_event", {{"class", "global"}, {"node", "3"}, {"event", "down"}}),
   };
-  const auto deaths = deaths_of(events, at(0), at(100));
+  const auto deaths = measure_failover_timings(events, at(0), at(100));
   ASSERT_THAT(deaths, SizeIs(1));
-  EXPECT_FALSE(deaths[0].detected);
+  EXPECT_FALSE(deaths[0].time_to_detection);
 }
 
 TEST(Timeline, IgnoresRecoveryOfAnotherNode) {
@@ -185,7 +185,7 @@ TEST(Timeline, IgnoresRecoveryOfAnotherNode) {
   events.push_back(
       event(40, 1, "console", "line", {{"text", "ocfs2: Begin replay journal (node 3, slot 2)"}}));
   events.push_back(event(44, 1, "console", "line", {{"text", "ocfs2: End replay journal (node 3, slot 2)"}}));
-  EXPECT_EQ(deaths_of(events, at(0), at(100)).at(0).recovered, 10s);
+  EXPECT_EQ(measure_failover_timings(events, at(0), at(100)).at(0).time_to_recovery, 10s);
 }
 
 }  // namespace timeline_test

@@ -11,7 +11,7 @@
 
 namespace o2lab {
 
-std::vector<NodeMoment> deaths_during_case(const std::vector<Event>& timeline) {
+std::vector<NodeAndTime> deaths_during_case(const std::vector<Event>& timeline) {
   // Only the host's own events are passed to measure_failover_timings(), because that function is slow on the
   // console and trace events of a long case.
   std::vector<Event> host_events;
@@ -19,16 +19,17 @@ std::vector<NodeMoment> deaths_during_case(const std::vector<Event>& timeline) {
     return event.source == event_source::kLab || event.source == event_source::kJudge ||
            event.source == event_source::kFault;
   });
-  std::vector<NodeMoment> out;
-  for (const DeathTimes& death : deaths_of(host_events, TimePoint::min(), TimePoint::max()))
+  std::vector<NodeAndTime> out;
+  for (const FailoverTiming& death :
+       measure_failover_timings(host_events, TimePoint::min(), TimePoint::max()))
     out.push_back({death.node, death.at});
   return out;
 }
 
-void skip_unjudged_deaths(AuditResult& result, const std::vector<Event>& timeline,
-                          const std::vector<NodeMoment>& recoveries, std::string_view missing) {
+void skip_audit_if_recovery_not_logged(AuditResult& result, const std::vector<Event>& timeline,
+                                       const std::vector<NodeAndTime>& recoveries, std::string_view missing) {
   std::set<int> unjudged;
-  for (const NodeMoment& death : deaths_during_case(timeline)) {
+  for (const NodeAndTime& death : deaths_during_case(timeline)) {
     // A recovery is matched to a death even if it precedes the death (a kernel bug) or follows the node's
     // next boot (which is normal).
     TimePoint booted = TimePoint::min();
@@ -36,9 +37,9 @@ void skip_unjudged_deaths(AuditResult& result, const std::vector<Event>& timelin
     for (const Event& event : timeline) {
       if (event.node != death.node) continue;
       if (event.is(event_type::kPowerOn) && event.at < death.at) booted = event.at;
-      if (event.is(event_type::kDeath) && event.at > death.at) next_death = std::min(next_death, event.at);
+      if (event.is(event_type::kNodeDied) && event.at > death.at) next_death = std::min(next_death, event.at);
     }
-    if (std::ranges::none_of(recoveries, [&](const NodeMoment& recovery) {
+    if (std::ranges::none_of(recoveries, [&](const NodeAndTime& recovery) {
           return recovery.node == death.node && recovery.at >= booted && recovery.at < next_death;
         }))
       unjudged.insert(death.node);

@@ -12,19 +12,19 @@
 namespace o2lab {
 
 /// A node number, and the time of an event on that node, such as its death or its recovery.
-struct NodeMoment {
+struct NodeAndTime {
   int node = 0;
   TimePoint at;
 };
 
 /// Returns the node deaths during a case. The power-off at the end of the case does not count as a death.
-std::vector<NodeMoment> deaths_during_case(const std::vector<Event>& timeline);
+std::vector<NodeAndTime> deaths_during_case(const std::vector<Event>& timeline);
 
 /// Changes a passed audit `result` to "skip" if a node died without a matching entry in `recoveries`, and
 /// lists such nodes in `result`. A missing recovery is not a failure, because a node needs no recovery if it
 /// had nothing mounted or if no node survived. `missing` names the absent console line, for the message "no
 /// survivor logged …".
-void skip_unjudged_deaths(AuditResult& result, const std::vector<Event>& timeline,
-                          const std::vector<NodeMoment>& recoveries, std::string_view missing);
+void skip_audit_if_recovery_not_logged(AuditResult& result, const std::vector<Event>& timeline,
+                                       const std::vector<NodeAndTime>& recoveries, std::string_view missing);
 
 }  // namespace o2lab

@@ -59,13 +59,13 @@ TEST_F(UnjudgedDeaths, AuditsOfRecoveriesDoNotPassWithoutTheReplayLine) {
 }
 
 TEST_F(UnjudgedDeaths, DeathCannotBeJudgedWithoutACompleteTrace) {
-  EXPECT_EQ(gap_in_node_events(events), "");
+  EXPECT_EQ(node_events_incomplete_reason(events), "");
   kill(2);
-  EXPECT_EQ(gap_in_node_events(events), "a node died, but the kernels traced no node events");
+  EXPECT_EQ(node_events_incomplete_reason(events), "a node died, but the kernels traced no node events");
   add(1, "trace", "o2hb_node_event", {{"class", "global"}, {"event", "down"}, {"node", "2"}});
-  EXPECT_EQ(gap_in_node_events(events), "");
+  EXPECT_EQ(node_events_incomplete_reason(events), "");
   add(1, "trace", "line", {{"text", "CPU:0 [LOST 12 EVENTS]"}});
-  EXPECT_EQ(gap_in_node_events(events), "node1 is not judged, its trace lost events");
+  EXPECT_EQ(node_events_incomplete_reason(events), "node1 is not judged, its trace lost events");
 }
 
 }  // namespace unjudged_deaths_test

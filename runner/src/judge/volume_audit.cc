@@ -13,8 +13,8 @@ namespace o2lab {
 
 namespace {
 
-bool had_gfs2_replay(AuditContext& context, int volume) {
-  const std::string of_volume = fmt::format(":{}.", gfs2_name(volume));
+bool had_gfs2_journal_replay(AuditContext& context, int volume) {
+  const std::string of_volume = fmt::format(":{}.", gfs2_volume_name(volume));
   return !context
               .timeline([&](const Event& event) {
                 if (!event.is(event_type::kConsoleLine)) return false;
@@ -40,40 +40,40 @@ void fsck_after_crash(AuditContext& context, AuditResult& result, Deadline until
 }  // namespace
 
 void audit_fsck(AuditContext& context, AuditResult& result) {
-  if (context.late) return fsck_after_crash(context, result, *context.late);
+  if (context.late_deadline) return fsck_after_crash(context, result, *context.late_deadline);
   result.looked_at = fmt::format("{} volumes", context.topology.volumes);
   for (int volume = 0; volume < context.topology.volumes; ++volume) {
-    const VolumeFaults faults = check_volume(context.cluster->disk(volume).path());
-    context.volume_faults.push_back(faults);
+    const VolumeCheckResult faults = check_volume(context.cluster->disk(volume).path());
+    context.fsck_results.push_back(faults);
     if (!faults.damage.empty()) result.findings.push_back(faults.damage);
-    if (!faults.left_by_death.empty()) {
-      const std::string found = fmt::format("volume {}: {}", volume, faults.left_by_death);
-      if (had_gfs2_replay(context, volume))
+    if (!faults.crash_inconsistencies.empty()) {
+      const std::string found = fmt::format("volume {}: {}", volume, faults.crash_inconsistencies);
+      if (had_gfs2_journal_replay(context, volume))
         result.looked_at += fmt::format("; {}, after a death", found);
       else
         result.findings.push_back(found);
     }
     if (faults.dirty_journals.empty()) continue;
-    if (context.recovered.count(volume) > 0)
+    if (context.volumes_expected_clean.count(volume) > 0)
       result.findings.push_back(fmt::format(
           "volume {}: the journals of slots {} need a replay, although its nodes have unmounted it", volume,
           fmt::join(faults.dirty_journals, " ")));
     else if (file_system_of(context.topology).fsck_needs_replay)
       // fsck.gfs2 -n cannot distinguish damage from changes that are still in a journal.
-      audit_crashed_volume(context.cluster->disk(volume), Deadline::of_host(120s));
+      audit_crashed_volume(context.cluster->disk(volume), Deadline::in_host_time(120s));
   }
 }
 
 void audit_deleted_files(AuditContext& context, AuditResult& result) {
-  const FileSystemRow& file_system = file_system_of(context.topology);
+  const FileSystemTraits& file_system = file_system_of(context.topology);
   int judged = 0;
   std::string notes;
-  for (int volume = 0; volume < std::ssize(context.volume_faults); ++volume) {
-    const VolumeFaults& faults = context.volume_faults[static_cast<size_t>(volume)];
+  for (int volume = 0; volume < std::ssize(context.fsck_results); ++volume) {
+    const VolumeCheckResult& faults = context.fsck_results[static_cast<size_t>(volume)];
     if (!faults.dirty_journals.empty()) {
       notes += fmt::format("; volume {} is not judged: a journal needs a replay", volume);
     } else if (file_system.keeps_orphans_of_dead_nodes && !faults.orphans.empty() &&
-               (context.had_death || had_gfs2_replay(context, volume))) {
+               (context.any_node_died || had_gfs2_journal_replay(context, volume))) {
       notes += fmt::format("; {}: GFS2 frees the deleted files of a lost node only when it needs the space",
                            faults.orphans);
     } else {

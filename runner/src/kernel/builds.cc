@@ -36,7 +36,7 @@ bool exists_or_is_denied(const fs::path& path) {
 }
 
 void require_known_flavour(const fs::path& repository, const std::string& flavour) {
-  if (const std::string error = flavour_problem(repository, flavour); !error.empty())
+  if (const std::string error = flavour_error(repository, flavour); !error.empty())
     fail(ErrorKind::input, "--kernel {}: {}", flavour, error);
 }
 
@@ -84,7 +84,7 @@ nlohmann::json load_json(const fs::path& file, const std::string& remedy) {
 
 }  // namespace
 
-std::string flavour_problem(const fs::path& repository, const std::string& flavour) {
+std::string flavour_error(const fs::path& repository, const std::string& flavour) {
   const KernelRef kernel(flavour);
   const bool is_path = contains(flavour, "/");
   // KERNEL_LINK of kernel-config/build.sh can give a build any name.
@@ -146,7 +146,7 @@ bool is_since(const KernelBuild& build, const std::string& version) {
   return number(source.value("base", source.value("version", ""))) >= number(version);
 }
 
-std::string lacks_part(const KernelBuild& build, const std::string& part) {
+std::string missing_part_reason(const KernelBuild& build, const std::string& part) {
   using nlohmann::json;
   if (part.empty()) return {};
   const json& info = build.info;
@@ -170,7 +170,7 @@ std::string lacks_part(const KernelBuild& build, const std::string& part) {
 KernelBuild load_kernel(const fs::path& repository, const std::string& flavour) {
   require_known_flavour(repository, flavour);
   return read_kernel(KernelRef(flavour).dir(repository), flavour,
-                     fmt::format("run `{}`", command_for_kernel(flavour)));
+                     fmt::format("run `{}`", kernel_build_command(flavour)));
 }
 
 KernelBuild read_kernel(const fs::path& dir, const std::string& flavour, const std::string& remedy) {
@@ -190,7 +190,7 @@ KernelBuild read_kernel(const fs::path& dir, const std::string& flavour, const s
 }
 
 ImageBuild load_image(const fs::path& repository, const std::string& flavour) {
-  const std::string remedy = fmt::format("run `{}`", command_for_image(flavour));
+  const std::string remedy = fmt::format("run `{}`", image_build_command(flavour));
   ImageBuild build;
   build.flavour = flavour;
   build.dir = resolve_build_link(repository / "build/image" / flavour, remedy);

@@ -58,20 +58,20 @@ bool is_since(const KernelBuild& build, const std::string& version);
 /// Returns why this kernel cannot run a case that needs `part` of the series: the build lacks that part, and
 /// so does its source tree. Returns an empty string if the kernel has the part, or if its build.json is too
 /// old to say.
-std::string lacks_part(const KernelBuild& build, const std::string& part);
-// ALIAS /// Name in earlier releases.
-// ALIAS inline std::string lacks_part(const KernelBuild& build, const std::string& part) {
-// ALIAS   return missing_part_reason(build, part);
-// ALIAS }
+std::string missing_part_reason(const KernelBuild& build, const std::string& part);
+/// Name in earlier releases.
+inline std::string lacks_part(const KernelBuild& build, const std::string& part) {
+  return missing_part_reason(build, part);
+}
 
 /// True if this image has been built. An unknown name is not an error.
 bool image_is_built(const fs::path& repository, const std::string& flavour);
 /// Returns an error text with a remedy if the flavour is unknown; empty if it is known, whether built or not.
-std::string flavour_problem(const fs::path& repository, const std::string& flavour);
-// ALIAS /// Name in earlier releases.
-// ALIAS inline std::string flavour_problem(const fs::path& repository, const std::string& flavour) {
-// ALIAS   return flavour_error(repository, flavour);
-// ALIAS }
+std::string flavour_error(const fs::path& repository, const std::string& flavour);
+/// Name in earlier releases.
+inline std::string flavour_problem(const fs::path& repository, const std::string& flavour) {
+  return flavour_error(repository, flavour);
+}
 /// True if this kernel has been built. Throws like load_kernel() for an unknown flavour.
 bool kernel_is_built(const fs::path& repository, const std::string& flavour);
 

@@ -23,33 +23,36 @@ KernelBuild build(const char* kind, const json& patches, const json& parts = jso
 
 TEST(Builds, ReportsAMissingPart) {
   const json patch = {{{"name", "0001-x.patch"}}};
-  EXPECT_THAT(lacks_part(build("debian", json::array()), "10"),
+  EXPECT_THAT(missing_part_reason(build("debian", json::array()), "10"),
               HasSubstr("needs part 10 of the series; kernel mine was built without a patch"));
-  EXPECT_THAT(lacks_part(build("debian", patch, {"00", "01"}), "10"), HasSubstr("was built without it"));
-  EXPECT_THAT(lacks_part(build("tree", patch, {"00", "01"}), "10"), HasSubstr("was built without it"));
+  EXPECT_THAT(missing_part_reason(build("debian", patch, {"00", "01"}), "10"),
+              HasSubstr("was built without it"));
+  EXPECT_THAT(missing_part_reason(build("tree", patch, {"00", "01"}), "10"),
+              HasSubstr("was built without it"));
 }
 
 TEST(Builds, AcceptsAKernelThatHasOrMayHaveThePart) {
   const json patch = {{{"name", "0001-x.patch"}}};
-  EXPECT_THAT(lacks_part(build("debian", patch, {"00", "10"}), "10"), IsEmpty());
-  EXPECT_THAT(lacks_part(build("debian", json::array()), ""), IsEmpty()) << "the case needs no part";
-  EXPECT_THAT(lacks_part(build("tree", json::array()), "10"), IsEmpty()) << "the tree may have the part";
-  EXPECT_THAT(lacks_part(build("debian", patch), "10"), IsEmpty()) << "a series without headings";
+  EXPECT_THAT(missing_part_reason(build("debian", patch, {"00", "10"}), "10"), IsEmpty());
+  EXPECT_THAT(missing_part_reason(build("debian", json::array()), ""), IsEmpty()) << "the case needs no part";
+  EXPECT_THAT(missing_part_reason(build("tree", json::array()), "10"), IsEmpty())
+      << "the tree may have the part";
+  EXPECT_THAT(missing_part_reason(build("debian", patch), "10"), IsEmpty()) << "a series without headings";
   KernelBuild merged = build("tree", json::array());
   merged.info["found_parts"] = {"00", "10"};
-  EXPECT_THAT(lacks_part(merged, "10"), IsEmpty()) << "a tree that has the series in it";
+  EXPECT_THAT(missing_part_reason(merged, "10"), IsEmpty()) << "a tree that has the series in it";
   KernelBuild old;
   old.info = json::object();
-  EXPECT_THAT(lacks_part(old, "10"), IsEmpty()) << "an older build";
+  EXPECT_THAT(missing_part_reason(old, "10"), IsEmpty()) << "an older build";
 }
 
 TEST(Builds, ReportsThatAUserTreeLacksThePart) {
   for (const json& patches : {json::array(), json{{{"name", "0001-x.patch"}}}}) {
     KernelBuild plain = build("tree", patches);
     plain.info["found_parts"] = json::array();
-    EXPECT_EQ(lacks_part(plain, "10"),
+    EXPECT_EQ(missing_part_reason(plain, "10"),
               "needs part 10 of the series, which the source of kernel mine does not have");
-    EXPECT_THAT(lacks_part(plain, ""), IsEmpty());
+    EXPECT_THAT(missing_part_reason(plain, ""), IsEmpty());
   }
 }
 

@@ -18,7 +18,7 @@ bool is_known_variant(const fs::path& repository, const std::string& variant) {
   // Each patch of a series without headings is a part with a four-digit name.
   static const Pattern always_known(R"(none|fixes|[0-9]{4})");
   std::error_code error;
-  return always_known.whole(variant) ||
+  return always_known.match_whole(variant) ||
          fs::exists(repository / "kernel-config/planted" / (variant + ".patch"), error) ||
          contains(read_file_or_empty(repository / "kernel-config/patches/series"),
                   fmt::format("\n# part {}:", variant));
@@ -32,7 +32,7 @@ std::string unpatched_name_of(const KernelBuild& build) {
              : KernelRef(build.info.value("flavour", build.flavour)).with_variant("none").name();
 }
 
-bool names_kernel(const std::string& name, const KernelBuild& build) {
+bool refers_to_build(const std::string& name, const KernelBuild& build) {
   if (name == build.flavour) return true;
   const KernelRef kernel(name);
   if (kernel == KernelRef("stock").with_variant("none")) return is_debian_name(build.flavour);
@@ -41,7 +41,7 @@ bool names_kernel(const std::string& name, const KernelBuild& build) {
 }
 
 std::string kernel_name_error(const fs::path& repository, const std::string& name) {
-  if (std::string error = flavour_problem(repository, name); !error.empty()) return error;
+  if (std::string error = flavour_error(repository, name); !error.empty()) return error;
   const KernelRef kernel(name);
   if (!kernel.has_variant() || kernel_is_built(repository, name) ||
       is_known_variant(repository, kernel.variant()))

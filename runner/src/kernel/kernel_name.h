@@ -13,7 +13,7 @@ namespace o2lab {
 std::string unpatched_name_of(const KernelBuild& build);
 /// True if `name` in a user's file refers to this build. Besides the build's own name, debian-VERSION refers
 /// to any unpatched stock build of that version, and stock@none refers to every debian-VERSION.
-bool names_kernel(const std::string& name, const KernelBuild& build);
+bool refers_to_build(const std::string& name, const KernelBuild& build);
 
 /// Returns an error text with a remedy if no kernel can have this name; otherwise an empty string. Unlike
 /// flavour_error(), this function also checks the variant. A KERNEL_LINK name, or a named part of a user's

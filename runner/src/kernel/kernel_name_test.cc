@@ -29,14 +29,14 @@ TEST(KernelName, UnpatchedKernelKeepsVersionAndFlavour) {
 }
 
 TEST(KernelName, DebianAndStockNoneOfOneVersionAreTheSameKernel) {
-  EXPECT_TRUE(names_kernel("debian", build_of("stock@none", "stock", "6.12", 0)));
-  EXPECT_TRUE(names_kernel("debian-6.12", build_of("debian", "stock", "6.12", 0)));
-  EXPECT_TRUE(names_kernel("stock@none", build_of("debian", "stock", "6.12", 0)));
-  EXPECT_TRUE(names_kernel("stock", build_of("stock", "stock", "6.12", 83)));
-  EXPECT_FALSE(names_kernel("debian", build_of("stock@none", "stock", "7.3", 0)));
-  EXPECT_FALSE(names_kernel("debian", build_of("stock", "stock", "6.12", 83)));
-  EXPECT_FALSE(names_kernel("debian", build_of("debug@none", "debug", "6.12", 0)));
-  EXPECT_FALSE(names_kernel("stock", build_of("debian", "stock", "6.12", 0)));
+  EXPECT_TRUE(refers_to_build("debian", build_of("stock@none", "stock", "6.12", 0)));
+  EXPECT_TRUE(refers_to_build("debian-6.12", build_of("debian", "stock", "6.12", 0)));
+  EXPECT_TRUE(refers_to_build("stock@none", build_of("debian", "stock", "6.12", 0)));
+  EXPECT_TRUE(refers_to_build("stock", build_of("stock", "stock", "6.12", 83)));
+  EXPECT_FALSE(refers_to_build("debian", build_of("stock@none", "stock", "7.3", 0)));
+  EXPECT_FALSE(refers_to_build("debian", build_of("stock", "stock", "6.12", 83)));
+  EXPECT_FALSE(refers_to_build("debian", build_of("debug@none", "debug", "6.12", 0)));
+  EXPECT_FALSE(refers_to_build("stock", build_of("debian", "stock", "6.12", 0)));
 }
 
 TEST(KernelName, ImpossibleNamesHaveAnError) {

@@ -54,7 +54,7 @@ bool KernelRef::has_debian_version_suffix() const {
 std::string KernelRef::debian_version() const {
   static const Pattern with_version(R"(debian-([0-9]+\.[0-9]+))");
   if (name_ == "debian") return kDefaultDebianVersion;
-  const auto match = with_version.whole(name_);
+  const auto match = with_version.match_whole(name_);
   return match ? match->groups[1] : "";
 }
 
@@ -68,7 +68,7 @@ bool KernelRef::has_kasan() const {
 
 std::optional<pid_t> KernelRef::bisection_pid() const {
   static const Pattern of_bisection("bisect-([0-9]{1,9})-.*");
-  const auto match = of_bisection.whole(name_);
+  const auto match = of_bisection.match_whole(name_);
   return match ? parse_number<pid_t>(match->groups[1]) : std::nullopt;
 }
 

@@ -13,11 +13,11 @@ namespace o2lab {
 using Frame = std::span<const std::byte>;
 
 /// Size of the destination address, source address and EtherType.
-constexpr size_t kEthernetHeader = 14;
-// ALIAS constexpr size_t kEthernetHeader = kEthernetHeaderBytes;  ///< earlier name
+constexpr size_t kEthernetHeaderBytes = 14;
+constexpr size_t kEthernetHeader = kEthernetHeaderBytes;  ///< earlier name
 /// The largest frame that QEMU handles (NET_BUFSIZE).
-constexpr size_t kMaxFrame = 4096 + 65536;
-// ALIAS constexpr size_t kMaxFrame = kMaxFrameBytes;  ///< earlier name
+constexpr size_t kMaxFrameBytes = 4096 + 65536;
+constexpr size_t kMaxFrame = kMaxFrameBytes;  ///< earlier name
 
 /// An Ethernet address in the low 48 bits, first byte on the wire highest.
 using Mac = uint64_t;
@@ -35,10 +35,10 @@ inline Mac source_of(Frame frame) {
   return mac_at(frame, 6);
 }
 /// Broadcast or multicast (IEEE 802: lowest bit of the first byte).
-inline bool is_group(Mac mac) {
+inline bool is_multicast_or_broadcast(Mac mac) {
   return (mac >> 40 & 1) != 0;
 }
-// ALIAS inline constexpr auto& is_group = is_multicast_or_broadcast;  ///< earlier name
+inline constexpr auto& is_group = is_multicast_or_broadcast;  ///< earlier name
 
 /// The port on which each address was last seen. Entries do not age: ports exist as long as the switch, and
 /// an address that moves is learned again from its first frame.
@@ -48,7 +48,7 @@ class MacTable {
   static constexpr size_t kMaxEntries = 4096;
 
   void learn(Mac mac, size_t port) {
-    if (is_group(mac)) return;
+    if (is_multicast_or_broadcast(mac)) return;
     if (ports_.size() >= kMaxEntries && ports_.count(mac) == 0) return;
     ports_[mac] = port;
   }

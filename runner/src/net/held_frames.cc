@@ -16,14 +16,14 @@ HeldFrames::HeldFrames() : timer_(::timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC 
 }
 
 HeldFrames::Id HeldFrames::add(TimePoint due, HeldFrame frame) {
-  const Id id{due, next_++};
+  const Id id{due, next_sequence_number_++};
   frames_.emplace(id, std::move(frame));
   return id;
 }
 
 HeldFrames::Id HeldFrames::move(Id id, TimePoint due) {
   auto node = frames_.extract(id);
-  node.key() = {due, next_++};
+  node.key() = {due, next_sequence_number_++};
   return frames_.insert(std::move(node)).position->first;
 }
 
@@ -42,22 +42,22 @@ size_t HeldFrames::drop(size_t from, size_t to) {
                        [&](const auto& held) { return held.second.from == from && held.second.to == to; });
 }
 
-void HeldFrames::arm() {
+void HeldFrames::arm_timer() {
   std::optional<TimePoint> first;
   if (!frames_.empty()) first = frames_.begin()->first.first;
-  if (first == armed_) return;
-  armed_ = first;
+  if (first == timer_expiry_) return;
+  timer_expiry_ = first;
   itimerspec when{};
   if (first) {
-    const int64_t timeout_ns = std::max<int64_t>(host_nap(*first - Clock::now()).count(), 1);
+    const int64_t timeout_ns = std::max<int64_t>(host_sleep_time(*first - Clock::now()).count(), 1);
     when.it_value.tv_sec = timeout_ns / 1'000'000'000;
     when.it_value.tv_nsec = timeout_ns % 1'000'000'000;
   }
   ::timerfd_settime(timer_.get(), 0, &when, nullptr);
 }
 
-void HeldFrames::acknowledge() {
-  armed_.reset();  // the timer may expire before the frame is due, see host_sleep_time()
+void HeldFrames::acknowledge_timer() {
+  timer_expiry_.reset();  // the timer may expire before the frame is due, see host_sleep_time()
   uint64_t expirations = 0;
   [[maybe_unused]] const ssize_t n = ::read(timer_.get(), &expirations, sizeof expirations);
 }

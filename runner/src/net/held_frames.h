@@ -39,17 +39,17 @@ class HeldFrames {
   /// Drops the frames between these two ports; returns their number.
   size_t drop(size_t from, size_t to);
   /// Sets the timerfd to the due time of the earliest frame. Call it after adding, moving or removing frames.
-  void arm();
-  // ALIAS void arm() { arm_timer(); }  ///< earlier name
+  void arm_timer();
+  void arm() { arm_timer(); }  ///< earlier name
   /// Reads the timer after it has expired.
-  void acknowledge();
-  // ALIAS void acknowledge() { acknowledge_timer(); }  ///< earlier name
+  void acknowledge_timer();
+  void acknowledge() { acknowledge_timer(); }  ///< earlier name
 
  private:
   std::map<Id, HeldFrame> frames_;
-  uint64_t next_ = 0;
+  uint64_t next_sequence_number_ = 0;
   UniqueFd timer_;
-  std::optional<TimePoint> armed_;
+  std::optional<TimePoint> timer_expiry_;
 };
 
 }  // namespace o2lab

@@ -17,7 +17,7 @@
 namespace o2lab {
 
 /// Counters of frames from one node to another since the switch started.
-struct PairStats {
+struct LinkStats {
   uint64_t frames = 0;  ///< frames that were forwarded; a duplicated frame counts twice
   uint64_t bytes = 0;
   uint64_t dropped_by_policy = 0;
@@ -34,11 +34,11 @@ struct PairStats {
   /// delayed frames that were dropped because the link's policy changed while they waited
   uint64_t dropped_held = 0;
 };
-// ALIAS using PairStats = LinkStats;  ///< earlier name
+using PairStats = LinkStats;  ///< earlier name
 
 /// The effect of a link's faults on one Ethernet frame: whether the frame is dropped, altered, duplicated or
 /// delayed.
-struct Fate {
+struct FrameDecision {
   enum class Dropped { no, by_policy, lost, by_queue };
   Dropped dropped = Dropped::no;
   bool reset = false;
@@ -53,7 +53,7 @@ struct Fate {
   /// duplicated". Returns an empty string for an unaffected frame.
   std::string text() const;
 };
-// ALIAS using Fate = FrameDecision;  ///< earlier name
+using Fate = FrameDecision;  ///< earlier name
 
 /// Decides what happens to the frames of one link. Uses no socket and no clock: the same policy, seed, frames
 /// and times give the same decisions.
@@ -61,39 +61,39 @@ class Link {
  public:
   /// Maximum number of bytes that may wait on one link, whatever its policy. Limits the memory that a sender
   /// without congestion control can use up.
-  static constexpr uint64_t kMaxHeld = 32 << 20;
-  // ALIAS static constexpr uint64_t kMaxHeld = kMaxDelayedBytes;  ///< earlier name
+  static constexpr uint64_t kMaxDelayedBytes = 32 << 20;
+  static constexpr uint64_t kMaxHeld = kMaxDelayedBytes;  ///< earlier name
 
   /// Applies `policy` from the next frame on. Resets all state except `stats`.
   void set(const LinkPolicy& policy, std::seed_seq& seed);
   const LinkPolicy& policy() const { return policy_; }
   /// Whether the policy has any effect.
-  bool acts() const { return has_faults_; }
-  // ALIAS bool acts() const { return has_faults(); }  ///< name in earlier releases
+  bool has_faults() const { return has_faults_; }
+  bool acts() const { return has_faults(); }  ///< name in earlier releases
 
   /// Decides what happens to a frame. Pass false for `may_reorder` while an earlier reordered frame is still
   /// waiting.
-  Fate decide(Frame frame, TimePoint now, bool may_reorder);
+  FrameDecision decide(Frame frame, TimePoint now, bool may_reorder);
 
-  PairStats stats;
+  LinkStats stats;
   uint64_t held_bytes = 0;  ///< total size of the delayed frames on this link; the Switch updates it
 
  private:
   /// Identifies a TCP connection attempt: source address, destination address, both ports, sequence number.
   using SynKey = std::tuple<uint32_t, uint32_t, uint32_t, uint32_t>;
 
-  bool matches(Frame frame);
+  bool policy_applies_to(Frame frame);
   double random_fraction();
-  void flip_a_bit(Fate& fate, Frame frame, double where);
+  void flip_a_bit(FrameDecision& fate, Frame frame, double where);
   /// Queues a frame of `size` bytes on a rate-limited link, and returns the time until the frame has been
   /// transmitted. Returns nothing if the queue is full.
-  std::optional<Duration> transmit(size_t size, TimePoint now);
+  std::optional<Duration> enqueue_rate_limited(size_t size, TimePoint now);
 
   LinkPolicy policy_;
   bool has_faults_ = false;
   std::mt19937_64 random_;
   std::set<SynKey> seen_syns_;
-  TimePoint line_free_{};
+  TimePoint wire_busy_until_{};
 };
 
 }  // namespace o2lab

@@ -22,7 +22,7 @@ constexpr Probability kProbabilities[] = {{"loss", &LinkPolicy::loss},
                                           {"duplicate", &LinkPolicy::duplicate},
                                           {"reorder", &LinkPolicy::reorder}};
 
-double ms(Duration d) {
+double to_milliseconds(Duration d) {
   return std::chrono::duration<double, std::milli>(d).count();
 }
 
@@ -39,7 +39,7 @@ const char* name_of(LinkPolicy::Match match) {
   }
 }
 
-bool LinkPolicy::random() const {
+bool LinkPolicy::uses_randomness() const {
   return loss > 0 || corrupt > 0 || duplicate > 0 || reorder > 0 || jitter > 0s;
 }
 
@@ -67,8 +67,8 @@ void to_json(nlohmann::json& out, const LinkPolicy& policy) {
     out["rate"] = policy.rate;
     out["queue"] = policy.queue;
   }
-  if (policy.delay > 0s) out["delay_ms"] = ms(policy.delay);
-  if (policy.jitter > 0s) out["jitter_ms"] = ms(policy.jitter);
+  if (policy.delay > 0s) out["delay_ms"] = to_milliseconds(policy.delay);
+  if (policy.jitter > 0s) out["jitter_ms"] = to_milliseconds(policy.jitter);
   if (policy.match != LinkPolicy::Match::all) {
     out["match"] = name_of(policy.match);
     out["port"] = policy.port;

@@ -46,13 +46,13 @@ struct LinkPolicy {
 
   bool operator==(const LinkPolicy&) const = default;
   /// Returns whether any fault of this policy uses random numbers.
-  bool random() const;
-  // ALIAS bool random() const { return uses_randomness(); }  ///< earlier name
+  bool uses_randomness() const;
+  bool random() const { return uses_randomness(); }  ///< earlier name
 };
 
 /// How long a reordered frame waits for the next one.
-constexpr Duration kReorderHold = 100ms;
-// ALIAS constexpr Duration kReorderHold = kMaxReorderDelay;  ///< earlier name
+constexpr Duration kMaxReorderDelay = 100ms;
+constexpr Duration kReorderHold = kMaxReorderDelay;  ///< earlier name
 
 const char* name_of(LinkPolicy::Match match);
 

@@ -35,7 +35,7 @@ Frame view(const std::string& bytes) {
 std::string fates(Link& link, int frames, const std::string& frame = std::string(100, 'x')) {
   std::string out;
   for (int i = 0; i < frames; ++i) {
-    const Fate fate = link.decide(view(frame), kNow, true);
+    const FrameDecision fate = link.decide(view(frame), kNow, true);
     out += fate.copies == 0   ? 'L'
            : fate.flipped_bit ? 'C'
            : fate.copies == 2 ? 'D'
@@ -82,7 +82,7 @@ TEST(Link, CorruptionFlipsOneBitAfterTheHeader) {
   const std::string frame(64, '\x55');
   std::set<size_t> bits;
   for (int i = 0; i < 2000; ++i) {
-    const Fate fate = link.decide(view(frame), kNow, true);
+    const FrameDecision fate = link.decide(view(frame), kNow, true);
     ASSERT_EQ(fate.bytes.size(), frame.size());
     int flipped = 0;
     for (size_t at = 0; at < frame.size(); ++at) {
@@ -96,9 +96,9 @@ TEST(Link, CorruptionFlipsOneBitAfterTheHeader) {
     EXPECT_EQ(flipped, 1);
     bits.insert(*fate.flipped_bit);
   }
-  EXPECT_EQ(*bits.begin(), kEthernetHeader * 8);
+  EXPECT_EQ(*bits.begin(), kEthernetHeaderBytes * 8);
   EXPECT_EQ(*bits.rbegin(), 64U * 8 - 1);
-  EXPECT_EQ(link.decide(view(std::string(kEthernetHeader, 'x')), kNow, true).flipped_bit, std::nullopt);
+  EXPECT_EQ(link.decide(view(std::string(kEthernetHeaderBytes, 'x')), kNow, true).flipped_bit, std::nullopt);
 }
 
 TEST(Link, JitterStaysWithinItsBoundsAndUsesThem) {
@@ -122,7 +122,7 @@ TEST(Link, RateLimitSpacesFramesAndDropsOnQueueOverflow) {
   const std::string frame(100, 'x');
   std::vector<int64_t> waits;
   for (int i = 0; i < 5; ++i) {
-    const Fate fate = link.decide(view(frame), kNow, true);
+    const FrameDecision fate = link.decide(view(frame), kNow, true);
     waits.push_back(fate.copies == 0 ? -1 : fate.wait[0] / 1ms);
   }
   EXPECT_THAT(waits, ElementsAre(100, 200, 300, -1, -1));
@@ -137,7 +137,7 @@ TEST(Link, RateLimitSpacesFramesAndDropsOnQueueOverflow) {
 
 TEST(Link, DuplicatesAreRateLimitedToo) {
   Link link = link_with({.duplicate = 1, .rate = 1000, .queue = 1000, .delay = 1s});
-  const Fate fate = link.decide(view(std::string(100, 'x')), kNow, true);
+  const FrameDecision fate = link.decide(view(std::string(100, 'x')), kNow, true);
   EXPECT_EQ(fate.copies, 2U);
   EXPECT_EQ(fate.wait[0], 1100ms);
   EXPECT_EQ(fate.wait[1], 1200ms);
@@ -146,7 +146,7 @@ TEST(Link, DuplicatesAreRateLimitedToo) {
 
 TEST(Link, NothingIsHeldBeyondTheLimit) {
   Link link = link_with({.delay = 1s});
-  link.held_bytes = Link::kMaxHeld - 50;
+  link.held_bytes = Link::kMaxDelayedBytes - 50;
   EXPECT_EQ(link.decide(view(std::string(100, 'x')), kNow, true).text(), "dropped by full queue");
   link.held_bytes = 0;
   EXPECT_EQ(link.decide(view(std::string(100, 'x')), kNow, true).text(), "delayed 1000.000 ms");

@@ -17,17 +17,17 @@ static_assert(std::endian::native == std::endian::little, "blocks are written in
 
 namespace {
 
-constexpr size_t kBuffer = 256 << 10;
+constexpr size_t kWriteBufferBytes = 256 << 10;
 
-constexpr uint32_t kSectionHeader = 0x0A0D0D0A;
-constexpr uint32_t kInterfaceDescription = 1;
-constexpr uint32_t kEnhancedPacket = 6;
+constexpr uint32_t kBlockTypeSectionHeader = 0x0A0D0D0A;
+constexpr uint32_t kBlockTypeInterfaceDescription = 1;
+constexpr uint32_t kBlockTypeEnhancedPacket = 6;
 
 constexpr uint16_t kEndOfOptions = 0;
-constexpr uint16_t kComment = 1;
-constexpr uint16_t kInterfaceName = 2;
-constexpr uint16_t kApplication = 4;
-constexpr uint16_t kTimeResolution = 9;
+constexpr uint16_t kOptionComment = 1;
+constexpr uint16_t kOptionInterfaceName = 2;
+constexpr uint16_t kOptionUserApplication = 4;
+constexpr uint16_t kOptionTimestampResolution = 9;
 
 constexpr uint16_t kLinkTypeEthernet = 1;
 
@@ -36,13 +36,13 @@ constexpr uint16_t kLinkTypeEthernet = 1;
 PcapngWriter::PcapngWriter(const fs::path& file)
     : path_(file), fd_(::open(file.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644)) {
   if (!fd_) fail_errno(fmt::format("create {}", file.native()));
-  const size_t block = begin_block(kSectionHeader);
+  const size_t block = begin_block(kBlockTypeSectionHeader);
   put32(0x1A2B3C4D);  // byte-order magic
   put16(1);           // version 1.0
   put16(0);
   put32(0xFFFFFFFF);  // section length unknown
   put32(0xFFFFFFFF);
-  put_option(kApplication, "o2lab");
+  put_option(kOptionUserApplication, "o2lab");
   put_option(kEndOfOptions, {});
   end_block(block);
 }
@@ -52,21 +52,21 @@ PcapngWriter::~PcapngWriter() {
 }
 
 uint32_t PcapngWriter::add_interface(std::string_view name) {
-  const size_t block = begin_block(kInterfaceDescription);
+  const size_t block = begin_block(kBlockTypeInterfaceDescription);
   put16(kLinkTypeEthernet);
   put16(0);
   put32(0);  // no snapshot length
-  put_option(kInterfaceName, name);
-  put_option(kTimeResolution, std::string_view("\x09", 1));
+  put_option(kOptionInterfaceName, name);
+  put_option(kOptionTimestampResolution, std::string_view("\x09", 1));
   put_option(kEndOfOptions, {});
   end_block(block);
-  return interfaces_++;
+  return interface_count_++;
 }
 
 void PcapngWriter::add_frame(uint32_t interface, int64_t wall_ns, Frame frame, std::string_view comment) {
   const uint64_t stamp = static_cast<uint64_t>(wall_ns);
   const uint32_t length = static_cast<uint32_t>(frame.size());
-  const size_t block = begin_block(kEnhancedPacket);
+  const size_t block = begin_block(kBlockTypeEnhancedPacket);
   put32(interface);
   put32(static_cast<uint32_t>(stamp >> 32));
   put32(static_cast<uint32_t>(stamp));
@@ -74,11 +74,11 @@ void PcapngWriter::add_frame(uint32_t interface, int64_t wall_ns, Frame frame, s
   put32(length);
   put_padded(frame.data(), frame.size());
   if (!comment.empty()) {
-    put_option(kComment, comment);
+    put_option(kOptionComment, comment);
     put_option(kEndOfOptions, {});
   }
   end_block(block);
-  if (buffer_.size() >= kBuffer) flush();
+  if (buffer_.size() >= kWriteBufferBytes) flush();
 }
 
 void PcapngWriter::flush() {

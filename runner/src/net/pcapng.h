@@ -47,7 +47,7 @@ class PcapngWriter {
   UniqueFd fd_;
   std::string buffer_;
   std::string error_;
-  uint32_t interfaces_ = 0;
+  uint32_t interface_count_ = 0;
 };
 
 }  // namespace o2lab

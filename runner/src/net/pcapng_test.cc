@@ -57,9 +57,9 @@ TEST_F(PcapngFile, TsharkReadsIt) {
     writer.add_frame(writer.add_interface("node2"), 1'790'000'000'123'456'789,
                      bytes_of(std::string(60, '\1')), "dropped by policy to node1");
   }
-  const RunOutput seen = run_program({"tshark", "-r", file_, "-T", "fields", "-e", "frame.interface_name",
-                                      "-e", "frame.time_epoch", "-e", "frame.comment"},
-                                     Deadline::in(60s));
+  const ProgramResult seen = run_program({"tshark", "-r", file_, "-T", "fields", "-e", "frame.interface_name",
+                                          "-e", "frame.time_epoch", "-e", "frame.comment"},
+                                         Deadline::in(60s));
   EXPECT_TRUE(seen.status.ok()) << seen.out;
   EXPECT_THAT(seen.out, testing::HasSubstr("node2\t1790000000.123456789\tdropped by policy to node1"));
 }

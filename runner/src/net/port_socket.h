@@ -32,21 +32,21 @@ class PortSocket {
  private:
   bool accept();
   void disconnect();
-  void watch(int operation, int fd, uint32_t events) const;
-  Sent queue(std::span<const Frame> frames);
+  void update_epoll(int operation, int fd, uint32_t events) const;
+  Sent buffer_frames(std::span<const Frame> frames);
   /// Writes pending output. Returns false if QEMU has closed the connection.
   bool flush();
   void receive();
 
   fs::path path_;
   int epoll_;
-  uint64_t tag_;
-  UniqueFd listener_, qemu_;
-  std::vector<std::byte> in_, out_;
-  size_t taken_ = 0,
-         filled_ = 0;  ///< bytes of receive_buffer_ already returned as frames, and bytes received
-  bool waits_to_write_ = false;
-  std::vector<Frame> frames_;
+  uint64_t epoll_tag_;
+  UniqueFd listener_, qemu_connection_;
+  std::vector<std::byte> receive_buffer_, send_buffer_;
+  size_t consumed_bytes_ = 0,
+         received_bytes_ = 0;  ///< bytes of receive_buffer_ already returned as frames, and bytes received
+  bool waiting_for_writable_ = false;
+  std::vector<Frame> received_frames_;
 };
 
 }  // namespace o2lab

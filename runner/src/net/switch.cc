@@ -17,11 +17,11 @@ namespace o2lab {
 
 namespace {
 
-constexpr uint64_t kStop = UINT64_MAX;
-constexpr uint64_t kTimer = UINT64_MAX - 1;
-constexpr Duration kFlushEvery = 1s;
+constexpr uint64_t kEpollTagStop = UINT64_MAX;
+constexpr uint64_t kEpollTagTimer = UINT64_MAX - 1;
+constexpr Duration kCaptureFlushInterval = 1s;
 
-void watch(const UniqueFd& epoll, int fd, uint64_t tag) {
+void add_to_epoll(const UniqueFd& epoll, int fd, uint64_t tag) {
   epoll_event event{};
   event.events = EPOLLIN;
   event.data.u64 = tag;
@@ -35,10 +35,10 @@ std::string name_of_node(int node) {
 }  // namespace
 
 Switch::Switch(EventLog* log, fs::path sockets)
-    : log_(log), sockets_(std::move(sockets)), epoll_(::epoll_create1(EPOLL_CLOEXEC)) {
+    : log_(log), socket_dir_(std::move(sockets)), epoll_(::epoll_create1(EPOLL_CLOEXEC)) {
   if (!epoll_) fail_errno("epoll_create1");
-  watch(epoll_, stop_.get(), kStop);
-  watch(epoll_, held_.fd(), kTimer);
+  add_to_epoll(epoll_, stop_.get(), kEpollTagStop);
+  add_to_epoll(epoll_, delayed_frames_.fd(), kEpollTagTimer);
   thread_ = std::thread([this] { run(); });
 }
 
@@ -55,7 +55,7 @@ Port Switch::add_port(int node) {
   for (const auto& other : ports_)
     if (other->node == node) fail(ErrorKind::input, "node {} already has a switch port", node);
   auto added = std::make_unique<PortState>(
-      node, PortSocket(sockets_ / (name_of_node(node) + ".net"), epoll_.get(), ports_.size()));
+      node, PortSocket(socket_dir_ / (name_of_node(node) + ".net"), epoll_.get(), ports_.size()));
   for (const auto& other : ports_) other->links.emplace_back();
   added->links.resize(ports_.size() + 1);
   if (capture_) added->capture_interface = capture_->add_interface(name_of_node(node));
@@ -65,11 +65,11 @@ Port Switch::add_port(int node) {
 
 Port Switch::port(int node) const {
   const std::lock_guard lock(mutex_);
-  const PortState& state = *ports_[index_of(node)];
+  const PortState& state = *ports_[port_index_of(node)];
   return {node, state.socket.path()};
 }
 
-size_t Switch::index_of(int node) const {
+size_t Switch::port_index_of(int node) const {
   for (size_t i = 0; i < ports_.size(); ++i)
     if (ports_[i]->node == node) return i;
   fail(ErrorKind::input, "node {} has no port on the cluster switch", node);
@@ -77,7 +77,7 @@ size_t Switch::index_of(int node) const {
 
 Switch::LinkState& Switch::link(int from, int to) const {
   if (from == to) fail(ErrorKind::input, "node {}: a node has no link to itself", from);
-  return ports_[index_of(from)]->links[index_of(to)];
+  return ports_[port_index_of(from)]->links[port_index_of(to)];
 }
 
 void Switch::set_seed(uint64_t seed) {
@@ -97,8 +97,9 @@ void Switch::set_policy(int from, int to, const LinkPolicy& policy) {
     std::seed_seq seed{seed_ & UINT32_MAX, seed_ >> 32, static_cast<uint64_t>(from),
                        static_cast<uint64_t>(to)};
     changed.link.set(policy, seed);
-    if (policy.random()) fields["seed"] = seed_;
-    if (const size_t dropped = drop_held(index_of(from), index_of(to))) fields["dropped_held"] = dropped;
+    if (policy.uses_randomness()) fields["seed"] = seed_;
+    if (const size_t dropped = drop_delayed_frames(port_index_of(from), port_index_of(to)))
+      fields["dropped_held"] = dropped;
   }
   if (log_ != nullptr) log_->add(from, event_type::kLinkPolicy, std::move(fields));
 }
@@ -109,17 +110,17 @@ void Switch::clear_policies() {
     const std::lock_guard lock(mutex_);
     for (const auto& from : ports_)
       for (size_t to = 0; to < from->links.size(); ++to)
-        if (from->links[to].link.acts()) pairs.emplace_back(from->node, ports_[to]->node);
+        if (from->links[to].link.has_faults()) pairs.emplace_back(from->node, ports_[to]->node);
   }
   for (const auto& [from, to] : pairs) set_policy(from, to, {});
 }
 
 PortStats Switch::port_stats(int node) const {
   const std::lock_guard lock(mutex_);
-  return ports_[index_of(node)]->stats;
+  return ports_[port_index_of(node)]->stats;
 }
 
-PairStats Switch::pair_stats(int from, int to) const {
+LinkStats Switch::pair_stats(int from, int to) const {
   const std::lock_guard lock(mutex_);
   return link(from, to).link.stats;
 }
@@ -162,16 +163,16 @@ void Switch::run() noexcept {
       const std::lock_guard lock(mutex_);
       for (int i = 0; i < n; ++i) {
         const uint64_t tag = events[static_cast<size_t>(i)].data.u64;
-        if (tag == kStop) {
+        if (tag == kEpollTagStop) {
           capture_.reset();
           return;
         }
-        if (tag == kTimer)
-          send_due();
+        if (tag == kEpollTagTimer)
+          send_due_frames();
         else
-          serve(tag);
+          forward_from_port(tag);
       }
-      held_.arm();
+      delayed_frames_.arm_timer();
       flush_capture();
       // Wake up every second only while the capture has data to write.
       timeout_ms = capture_ && capture_->pending() ? 1000 : -1;
@@ -181,12 +182,12 @@ void Switch::run() noexcept {
   }
 }
 
-void Switch::serve(size_t index) {
+void Switch::forward_from_port(size_t index) {
   PortState& port = *ports_[index];
   const std::span<const Frame> frames = port.socket.serve();
   const TimePoint now = Clock::now();
   for (const Frame frame : frames) {
-    if (frame.size() < kEthernetHeader) {
+    if (frame.size() < kEthernetHeaderBytes) {
       ++port.stats.runts;
     } else {
       ++port.stats.frames;
@@ -194,7 +195,7 @@ void Switch::serve(size_t index) {
       route(index, frame, now);
     }
   }
-  send_all(port);
+  send_queued_frames(port);
 }
 
 void Switch::route(size_t in, Frame frame, TimePoint now) {
@@ -202,10 +203,10 @@ void Switch::route(size_t in, Frame frame, TimePoint now) {
   macs_.learn(source_of(frame), in);
   std::string comment;
   if (const size_t* known = macs_.find(destination_of(frame))) {
-    if (*known != in) offer(in, *known, frame, now, comment);
+    if (*known != in) forward_to_port(in, *known, frame, now, comment);
   } else {
     for (size_t to = 0; to < ports_.size(); ++to)
-      if (to != in) offer(in, to, frame, now, comment);
+      if (to != in) forward_to_port(in, to, frame, now, comment);
   }
   if (capture_) capture_->add_frame(from.capture_interface, to_ns(now) + wall_offset_ns(), frame, comment);
 }
@@ -217,7 +218,7 @@ void Switch::send(Link& link, size_t to, std::span<const Frame> frames) {
   link.stats.dropped_other += frames.size() - sent.frames;
 }
 
-void Switch::send_all(PortState& from) {
+void Switch::send_queued_frames(PortState& from) {
   for (size_t to = 0; to < ports_.size(); ++to) {
     std::vector<Frame>& out = ports_[to]->out;
     if (out.empty()) continue;
@@ -230,7 +231,7 @@ void Switch::send_all(PortState& from) {
 void Switch::flush_capture() {
   if (!capture_) return;
   const TimePoint now = Clock::now();
-  if (now - last_flush_ >= kFlushEvery) {
+  if (now - last_flush_ >= kCaptureFlushInterval) {
     capture_->flush();
     last_flush_ = now;
   }
@@ -239,12 +240,12 @@ void Switch::flush_capture() {
   capture_.reset();
 }
 
-HeldFrames::Id Switch::hold(size_t in, size_t to, Frame frame, TimePoint due) {
+HeldFrames::Id Switch::delay_frame(size_t in, size_t to, Frame frame, TimePoint due) {
   ports_[in]->links[to].link.held_bytes += frame.size();
-  return held_.add(due, {in, to, {frame.begin(), frame.end()}});
+  return delayed_frames_.add(due, {in, to, {frame.begin(), frame.end()}});
 }
 
-void Switch::queue_modified(size_t in, size_t to, std::vector<std::byte> bytes) {
+void Switch::queue_modified_frame(size_t in, size_t to, std::vector<std::byte> bytes) {
   std::vector<std::vector<std::byte>>& modified_frames = ports_[in]->links[to].modified_frames;
   modified_frames.push_back(std::move(bytes));
   ports_[to]->out.emplace_back(modified_frames.back());
@@ -252,7 +253,7 @@ void Switch::queue_modified(size_t in, size_t to, std::vector<std::byte> bytes) 
 
 void Switch::apply_policy(size_t in, size_t to, Frame frame, TimePoint now, std::string& comment) {
   LinkState& state = ports_[in]->links[to];
-  Fate fate = state.link.decide(frame, now, !state.reordered);
+  FrameDecision fate = state.link.decide(frame, now, !state.reordered);
   if (capture_)
     if (const std::string text = fate.text(); !text.empty())
       comment += fmt::format("{}{} to node{}", comment.empty() ? "" : ", ", text, ports_[to]->node);
@@ -261,38 +262,38 @@ void Switch::apply_policy(size_t in, size_t to, Frame frame, TimePoint now, std:
   if (fate.reordered) {
     state.reordered_due = now + fate.wait[0];
     state.reordered =
-        hold(in, to, is_modified ? Frame(fate.bytes) : frame, state.reordered_due + kReorderHold);
+        delay_frame(in, to, is_modified ? Frame(fate.bytes) : frame, state.reordered_due + kMaxReorderDelay);
     return;
   }
   for (size_t i = 0; i < fate.copies; ++i) {
     if (fate.wait[i] > 0s)
-      hold(in, to, is_modified ? Frame(fate.bytes) : frame, now + fate.wait[i]);
+      delay_frame(in, to, is_modified ? Frame(fate.bytes) : frame, now + fate.wait[i]);
     else if (is_modified)
-      queue_modified(in, to, fate.bytes);
+      queue_modified_frame(in, to, fate.bytes);
     else
       ports_[to]->out.push_back(frame);
   }
-  if (state.reordered) release_reordered(in, to, now, now + fate.wait[0]);
+  if (state.reordered) release_reordered_frame(in, to, now, now + fate.wait[0]);
 }
 
-void Switch::release_reordered(size_t in, size_t to, TimePoint now, TimePoint due) {
+void Switch::release_reordered_frame(size_t in, size_t to, TimePoint now, TimePoint due) {
   LinkState& state = ports_[in]->links[to];
   const HeldFrames::Id id = *state.reordered;
   state.reordered.reset();
   due = std::max(due, state.reordered_due);
   if (due > now) {
-    held_.move(id, due);
+    delayed_frames_.move(id, due);
     return;
   }
-  HeldFrame frame = held_.take(id);
+  HeldFrame frame = delayed_frames_.take(id);
   state.link.held_bytes -= frame.bytes.size();
-  queue_modified(in, to, std::move(frame.bytes));
+  queue_modified_frame(in, to, std::move(frame.bytes));
 }
 
-void Switch::send_due() {
-  held_.acknowledge();
+void Switch::send_due_frames() {
+  delayed_frames_.acknowledge_timer();
   const TimePoint now = Clock::now();
-  while (auto next = held_.take_due(now)) {
+  while (auto next = delayed_frames_.take_due(now)) {
     const auto& [id, held] = *next;
     LinkState& state = ports_[held.from]->links[held.to];
     state.link.held_bytes -= held.bytes.size();
@@ -302,9 +303,9 @@ void Switch::send_due() {
   }
 }
 
-size_t Switch::drop_held(size_t from, size_t to) {
+size_t Switch::drop_delayed_frames(size_t from, size_t to) {
   LinkState& state = ports_[from]->links[to];
-  const size_t dropped = held_.drop(from, to);
+  const size_t dropped = delayed_frames_.drop(from, to);
   state.reordered.reset();
   state.link.held_bytes = 0;
   state.link.stats.dropped_held += dropped;

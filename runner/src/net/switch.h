@@ -25,19 +25,19 @@ namespace o2lab {
 /// A fair mutex: a waiting thread gets the next turn, so a thread that locks it again and again cannot starve
 /// the others. (std::mutex does not promise that; with glibc a busy thread can keep others out for seconds,
 /// see pthread_mutex_lock(3).) Meets BasicLockable.
-class TurnMutex {
+class FairMutex {
  public:
   void lock() {
-    const std::lock_guard turn(next_);
-    held_.lock();
+    const std::lock_guard turn(next_in_line_mutex_);
+    owner_mutex_.lock();
   }
-  void unlock() { held_.unlock(); }
+  void unlock() { owner_mutex_.unlock(); }
 
  private:
-  std::mutex next_;  // held only while waiting for owner_mutex_
-  std::mutex held_;
+  std::mutex next_in_line_mutex_;  // held only while waiting for owner_mutex_
+  std::mutex owner_mutex_;
 };
-// ALIAS using TurnMutex = FairMutex;  ///< name in earlier releases
+using TurnMutex = FairMutex;  ///< name in earlier releases
 
 /// Where a node connects to the switch.
 struct Port {
@@ -82,7 +82,7 @@ class Switch {
   void clear_policies();
 
   PortStats port_stats(int node) const;
-  PairStats pair_stats(int from, int to) const;
+  LinkStats pair_stats(int from, int to) const;
 
   /// Records every frame once, at the port where it arrived, in a pcapng file with one interface per node
   /// ("node1", …). If anything happened to the frame, a comment says what: "dropped by policy to node2,
@@ -114,11 +114,11 @@ class Switch {
 
   void run() noexcept;
   /// Forwards the frames that wait at one port, at most one batch.
-  void serve(size_t index);
+  void forward_from_port(size_t index);
   void route(size_t in, Frame frame, TimePoint now);
   /// Queues a frame for port `to`; if the link has a policy, applies it and adds the result to `comment`.
-  void offer(size_t in, size_t to, Frame frame, TimePoint now, std::string& comment) {
-    if (ports_[in]->links[to].link.acts())
+  void forward_to_port(size_t in, size_t to, Frame frame, TimePoint now, std::string& comment) {
+    if (ports_[in]->links[to].link.has_faults())
       apply_policy(in, to, frame, now, comment);
     else
       ports_[to]->out.push_back(frame);
@@ -126,27 +126,27 @@ class Switch {
   void apply_policy(size_t in, size_t to, Frame frame, TimePoint now, std::string& comment);
   /// Sends the frame that was held back for reordering, now that the next frame has overtaken it. That next
   /// frame is either queued already or due at `due`.
-  void release_reordered(size_t in, size_t to, TimePoint now, TimePoint due);
-  HeldFrames::Id hold(size_t in, size_t to, Frame frame, TimePoint due);
+  void release_reordered_frame(size_t in, size_t to, TimePoint now, TimePoint due);
+  HeldFrames::Id delay_frame(size_t in, size_t to, Frame frame, TimePoint due);
   /// Queues a changed frame and keeps its bytes until it is sent.
-  void queue_modified(size_t in, size_t to, std::vector<std::byte> bytes);
-  void send_due();
+  void queue_modified_frame(size_t in, size_t to, std::vector<std::byte> bytes);
+  void send_due_frames();
   void send(Link& link, size_t to, std::span<const Frame> frames);
   /// Drops the frames held between two ports, by index; returns their number.
-  size_t drop_held(size_t from, size_t to);
-  void send_all(PortState& from);
+  size_t drop_delayed_frames(size_t from, size_t to);
+  void send_queued_frames(PortState& from);
   void flush_capture();
-  size_t index_of(int node) const;
+  size_t port_index_of(int node) const;
   LinkState& link(int from, int to) const;
 
   EventLog* log_;
-  const fs::path sockets_;
+  const fs::path socket_dir_;
   StopFd stop_;
   UniqueFd epoll_;
-  mutable TurnMutex mutex_;  // the thread locks it once per batch, so a policy applies from the next batch on
+  mutable FairMutex mutex_;  // the thread locks it once per batch, so a policy applies from the next batch on
   std::vector<std::unique_ptr<PortState>> ports_;
   MacTable macs_;
-  HeldFrames held_;
+  HeldFrames delayed_frames_;
   uint64_t seed_ = 0;
   std::unique_ptr<PcapngWriter> capture_;
   TimePoint last_flush_;

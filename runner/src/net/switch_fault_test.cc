@@ -36,7 +36,7 @@ class TwoNodes : public testing::Test {
     one_.send(frame_of(mac_of(2), mac_of(1), last));
     std::vector<int> out;
     for (;;) {
-      const std::string payload = two_.receive().substr(kEthernetHeader);
+      const std::string payload = two_.receive().substr(kEthernetHeaderBytes);
       if (payload == last) return out;
       out.push_back(std::stoi(payload));
     }
@@ -47,9 +47,9 @@ class TwoNodes : public testing::Test {
     WaitHub().wait(
         "the switch to take every frame", Deadline::in(30s),
         [&] {
-          const PairStats s = switch_.pair_stats(1, 2);
+          const LinkStats s = switch_.pair_stats(1, 2);
           const uint64_t out = s.frames - s.duplicated + s.lost + s.dropped_by_queue + s.dropped_by_policy;
-          return Seen{out == sent_, fmt::format("{} of {}", out, sent_)};
+          return PredicateResult{out == sent_, fmt::format("{} of {}", out, sent_)};
         },
         1ms);
     ++sent_;  // the frame that marks the end
@@ -121,7 +121,7 @@ TEST_F(TwoNodes, ReorderedFrameArrivesEvenWithoutASuccessor) {
   const TimePoint begun = Clock::now();
   one_.send(numbered(1));
   EXPECT_EQ(two_.receive(), numbered(1));
-  EXPECT_GE(Clock::now() - begun, kReorderHold);
+  EXPECT_GE(Clock::now() - begun, kMaxReorderDelay);
 }
 
 TEST_F(TwoNodes, DelayedReorderedFrameArrivesAfterItsSuccessor) {
@@ -139,7 +139,7 @@ TEST_F(TwoNodes, ACorruptedFrameArrivesWithOneBitFlippedAndTheOriginalIsCaptured
   const std::string got = two_.receive();
   switch_.stop_capture();
   ASSERT_EQ(got.size(), numbered(5).size());
-  EXPECT_EQ(got.substr(0, kEthernetHeader), numbered(5).substr(0, kEthernetHeader));
+  EXPECT_EQ(got.substr(0, kEthernetHeaderBytes), numbered(5).substr(0, kEthernetHeaderBytes));
   EXPECT_NE(got, numbered(5));
   const Capture capture = read_capture(file);
   fs::remove(file);
@@ -157,7 +157,7 @@ TEST_F(TwoNodes, AQueueThatIsFullDropsTheTail) {
   EXPECT_EQ(two_.receive(), numbered(1));
   EXPECT_EQ(two_.receive(), numbered(2));
   WaitHub().wait("a drop", Deadline::in(30s), [&] {
-    return Seen{switch_.pair_stats(1, 2).dropped_by_queue > 0, "none"};
+    return PredicateResult{switch_.pair_stats(1, 2).dropped_by_queue > 0, "none"};
   });
 }
 
@@ -176,7 +176,7 @@ TEST(SwitchFaults, EndsWhileFramesAreHeld) {
   ethernet.set_policy(1, 2, {.delay = 10min});
   one.send(frame_of(kBroadcast, mac_of(1), "never"));
   WaitHub().wait("it to be held", Deadline::in(5s), [&] {
-    return Seen{ethernet.pair_stats(1, 2).delayed == 1, "not yet"};
+    return PredicateResult{ethernet.pair_stats(1, 2).delayed == 1, "not yet"};
   });
 }
 

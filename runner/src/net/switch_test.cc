@@ -153,7 +153,7 @@ TEST_F(ThreeNodes, NodeThatDoesNotReadLosesWholeFramesAndBlocksNoOther) {
   const std::string frame = frame_of(mac_of(2), mac_of(1), std::string(50'001, 'x'));
   for (int i = 0; i < 1000; ++i) one_.send(frame);
   expect_next_is_from(three_, 3, one_, 1);
-  const PairStats stats = switch_.pair_stats(1, 2);
+  const LinkStats stats = switch_.pair_stats(1, 2);
   EXPECT_GT(stats.dropped_other, 0U);
   EXPECT_EQ(stats.frames + stats.dropped_other, 1001U);
   for (uint64_t i = 1; i < stats.frames; ++i) ASSERT_TRUE(two_.receive() == frame) << i;
@@ -183,7 +183,7 @@ TEST_F(ThreeNodes, CaptureHasEveryFrameOnceAndMarksDroppedOnes) {
   WaitHub().wait(
       "the frame", Deadline::in(20s),
       [&] {
-        return Seen{switch_.port_stats(1).frames == 2, ""};
+        return PredicateResult{switch_.port_stats(1).frames == 2, ""};
       },
       1ms);
   expect_next_is_from(one_, 1, two_, 2);
@@ -214,7 +214,7 @@ TEST_F(ThreeNodes, AFullDiskEndsTheCaptureAndNotTheSwitch) {
     EXPECT_EQ(two_.receive(), large);
   }
   WaitHub().wait("the event", Deadline::in(5s), [&] {
-    return Seen{!events("capture_failed").empty(), "none"};
+    return PredicateResult{!events("capture_failed").empty(), "none"};
   });
   switch_.stop_capture();
   ASSERT_EQ(events("capture_failed").size(), 1U);
@@ -242,7 +242,7 @@ TEST_F(ThreeNodes, PassesAHundredThousandFramesWithoutLossAndInOrder) {
     for (uint32_t i = 0; i < kFrames; ++i) {
       const std::string frame = two_.receive();
       if (frame.empty()) return;
-      if (u32_at(frame, kEthernetHeader) != i) in_order = false;
+      if (u32_at(frame, kEthernetHeaderBytes) != i) in_order = false;
       received = i + 1;
       received.notify_one();
     }
@@ -281,7 +281,7 @@ TEST(Switch, PolicyIsSetAtOnceUnderFullLoadAndDestructionDoesNotWaitForTheTraffi
     WaitHub().wait(
         "traffic", Deadline::in(10s),
         [&] {
-          return Seen{running, "none"};
+          return PredicateResult{running, "none"};
         },
         1ms);
     for (int i = 0; i < 200; ++i) {

@@ -14,13 +14,13 @@
 namespace o2lab {
 
 /// A measured reaction time of the cluster in one case.
-struct Timing {
-  std::string what;  ///< "fenced", "detect", "recover" or "resume"
-  std::string test;  ///< full name of the case
+struct ReactionTime {
+  std::string kind;       ///< "fenced", "detect", "recover" or "resume"
+  std::string case_name;  ///< full name of the case
   double seconds = 0;
   /// The cluster timeouts in effect, from cluster_timeouts_text(). Reaction times are comparable only if
   /// these are equal.
-  std::string timeouts = {};
+  std::string cluster_timeouts = {};
 };
 
 /// Returns the reaction times in a case:
@@ -28,22 +28,22 @@ struct Timing {
 /// - detect: from a node's death until the first survivor sees it as down
 /// - recover: from a node's death to the end of the last recovery
 /// - resume: the longest time for which a writer was stalled
-std::vector<Timing> reaction_times(const CaseResult& result, const std::vector<DeathTimes>& deaths);
+std::vector<ReactionTime> reaction_times(const CaseResult& result, const std::vector<FailoverTiming>& deaths);
 
 /// Describes the heartbeat dead threshold and the network idle timeout that a case ran with, such as
 /// "threshold 4, idle 4 s". Returns `topology` for results from older o2lab versions, which did not record
 /// the timeouts.
-std::string timeouts_of(const CaseResult& result, const std::string& topology);
+std::string cluster_timeouts_text(const CaseResult& result, const std::string& topology);
 
 /// The part of the timeline that belongs to one case.
 struct CaseEvents {
   /// Reads the events of the case from the run's event files, oldest first. Guest timestamps are converted to
   /// the host's clock.
   std::function<std::vector<Event>()> read = [] { return std::vector<Event>(); };
-  std::vector<Timing> times;
+  std::vector<ReactionTime> cluster_reaction_times;
 };
 
 /// Splits the timeline of a run by case. The result has the same order as run.cases.
-std::vector<CaseEvents> split_events(const RunResult& run, EventIndex events);
+std::vector<CaseEvents> split_events_by_case(const RunResult& run, EventIndex events);
 
 }  // namespace o2lab

@@ -13,16 +13,17 @@ namespace {
 /// Formats a duration for the table of cases. Returns an empty string for a skipped case, and for a test of
 /// an external suite that reported no duration.
 std::string format_case_time(const CaseResult& c, Duration time) {
-  return c.verdict == Verdict::skip || (is_test(c) && time == Duration::zero()) ? "" : human(time);
+  return c.verdict == Verdict::skip || (is_external_suite_test(c) && time == Duration::zero()) ? ""
+                                                                                               : human(time);
 }
 
-std::string seconds_fact(const CaseResult& c, const char* key) {
+std::string format_seconds_metric(const CaseResult& c, const char* key) {
   const auto found = c.facts.find(key);
   if (found == c.facts.end()) return "";
   return human(std::chrono::duration_cast<Duration>(std::chrono::duration<double>(found->second)));
 }
 
-constexpr Column kColumns[] = {
+constexpr CaseTableColumn kColumns[] = {
     {"Family", "", false, [](const CaseResult& c) { return c.family; }},
     {"Nodes", "", true, [](const CaseResult& c) { return std::to_string(c.nodes); }},
     {"Lab time",
@@ -33,14 +34,14 @@ constexpr Column kColumns[] = {
        return c.host_time == Duration::zero() ? "" : format_case_time(c, c.host_time);
      }},
     {"Node CPU", "host CPU time used by the nodes", true,
-     [](const CaseResult& c) { return seconds_fact(c, "node_cpu_seconds"); }},
+     [](const CaseResult& c) { return format_seconds_metric(c, "node_cpu_seconds"); }},
 };
 
 }  // namespace
 
-std::vector<Column> columns_of(const std::vector<CaseResult>& cases) {
-  std::vector<Column> out;
-  for (const Column& column : kColumns)
+std::vector<CaseTableColumn> non_empty_table_columns(const std::vector<CaseResult>& cases) {
+  std::vector<CaseTableColumn> out;
+  for (const CaseTableColumn& column : kColumns)
     if (std::ranges::any_of(cases, [&](const CaseResult& c) { return !column.text(c).empty(); }))
       out.push_back(column);
   return out;

@@ -10,7 +10,7 @@
 namespace o2lab {
 
 /// An optional column of the HTML report's table of cases, shown between the case's name and its description.
-struct Column {
+struct CaseTableColumn {
   const char* title;
   const char* footnote;  ///< printed below the table; empty if the title needs no explanation
   bool is_numeric;
@@ -18,6 +18,6 @@ struct Column {
 };
 
 /// Returns the columns for which at least one of these cases has a value.
-std::vector<Column> columns_of(const std::vector<CaseResult>& cases);
+std::vector<CaseTableColumn> non_empty_table_columns(const std::vector<CaseResult>& cases);
 
 }  // namespace o2lab

@@ -13,7 +13,7 @@ namespace columns_test {
 
 std::string row_text(const std::vector<CaseResult>& cases) {
   std::string out;
-  for (const Column& column : columns_of(cases))
+  for (const CaseTableColumn& column : non_empty_table_columns(cases))
     out += fmt::format("{}={};", column.title, column.text(cases[0]));
   return out;
 }
@@ -23,7 +23,7 @@ TEST(Columns, ColumnAppearsOnlyIfACaseHasAValue) {
   cases[0].nodes = 3;
   cases[0].ended += 2s;
   EXPECT_EQ(row_text(cases), "Nodes=3;Lab time=2.00 s;");
-  cases[1].fact("node_cpu_seconds", 1.5);
+  cases[1].add_metric("node_cpu_seconds", 1.5);
   EXPECT_EQ(row_text(cases), "Nodes=3;Lab time=2.00 s;Node CPU=;");
   EXPECT_THAT(row_text({cases[1]}), testing::EndsWith("Node CPU=1.50 s;"));
 }
@@ -31,8 +31,8 @@ TEST(Columns, ColumnAppearsOnlyIfACaseHasAValue) {
 TEST(Columns, MeasurementIsStoredAndAppearsInJunit) {
   RunResult run;
   CaseResult& one = run.cases.emplace_back();
-  one.fact("peak_mib", 12.5);
-  one.fact("no_number", std::nan(""));
+  one.add_metric("peak_mib", 12.5);
+  one.add_metric("no_number", std::nan(""));
   EXPECT_EQ(nlohmann::json(one)["facts"].dump(), R"({"peak_mib":12.5})");
   EXPECT_EQ(nlohmann::json(one).get<CaseResult>(), one);
   EXPECT_THAT(junit_xml(run), testing::HasSubstr(R"(<property name="peak_mib" value="12.5")"));

@@ -20,7 +20,7 @@
 namespace o2lab {
 namespace {
 
-constexpr size_t kSlowestShown = 3;
+constexpr size_t kMaxSlowestCasesShown = 3;
 
 class SummaryPrinter {
  public:
@@ -54,14 +54,15 @@ std::string first_path_to_inspect(const CaseResult& c, const fs::path& run_dir) 
   return (run_dir / c.folder()).native() + "/";
 }
 
-void add_slowest(SummaryPrinter& out, const std::vector<CaseResult>& cases) {
+void add_slowest_cases(SummaryPrinter& out, const std::vector<CaseResult>& cases) {
   std::vector<const CaseResult*> order;
   for (const CaseResult& c : cases)
-    if (c.verdict != Verdict::skip && (!is_test(c) || c.waited() > Duration::zero())) order.push_back(&c);
+    if (c.verdict != Verdict::skip && (!is_external_suite_test(c) || c.waited() > Duration::zero()))
+      order.push_back(&c);
   if (order.size() < 2) return;
   std::stable_sort(order.begin(), order.end(),
                    [](const CaseResult* a, const CaseResult* b) { return a->waited() > b->waited(); });
-  for (size_t i = 0; i < std::min(order.size(), kSlowestShown); ++i)
+  for (size_t i = 0; i < std::min(order.size(), kMaxSlowestCasesShown); ++i)
     out.line(i == 0 ? "slowest" : "",
              fmt::format("{:>7}  {}", human(order[i]->waited()), display_name(*order[i])));
 }
@@ -77,7 +78,7 @@ void add_message_details(SummaryPrinter& out, const std::string& message) {
       out.line("", "...");
       i += left_out;
     }
-    out.line("", one_line(lines[i], 160));
+    out.line("", to_truncated_line(lines[i], 160));
   }
 }
 
@@ -85,7 +86,8 @@ void add_message_details(SummaryPrinter& out, const std::string& message) {
 void add_kernel_report(SummaryPrinter& out, const CaseKernelReport& report) {
   constexpr size_t kMaxLines = 40;
   const std::vector<std::string> lines = split_lines(report.text);
-  for (size_t i = 0; i < std::min(lines.size(), kMaxLines); ++i) out.line("", "| " + one_line(lines[i], 160));
+  for (size_t i = 0; i < std::min(lines.size(), kMaxLines); ++i)
+    out.line("", "| " + to_truncated_line(lines[i], 160));
   if (lines.size() > kMaxLines) out.line("", "...");
 }
 
@@ -96,15 +98,15 @@ void add_failures(SummaryPrinter& out, const RunResult& run, const fs::path& run
   int tests = 0;
   for (const CaseResult& c : run.cases) {
     if (!c.failed()) continue;
-    if (is_test(c)) {
+    if (is_external_suite_test(c)) {
       if (++tests > kMaxTests) continue;
-      out.error_line("failed", name_in_run(c, run));
-      out.line("", one_line(c.messages.front().text, 160));
+      out.error_line("failed", display_name_with_kernel(c, run));
+      out.line("", to_truncated_line(c.messages.front().text, 160));
       continue;
     }
-    if (++times_shown[name_in_run(c, run)] > kMaxPerCase) continue;
-    out.error_line(c.verdict == Verdict::error ? "error" : "failed", name_in_run(c, run));
-    if (const std::string reason = one_line(c.reason(), 160); !reason.empty()) out.line("", reason);
+    if (++times_shown[display_name_with_kernel(c, run)] > kMaxPerCase) continue;
+    out.error_line(c.verdict == Verdict::error ? "error" : "failed", display_name_with_kernel(c, run));
+    if (const std::string reason = to_truncated_line(c.reason(), 160); !reason.empty()) out.line("", reason);
     if (c.failure == FailureClass::expectation && !c.messages.empty())
       add_message_details(out, c.messages.front().text);
     if (!c.messages.empty() && !c.messages.front().place().empty())
@@ -134,7 +136,7 @@ void add_warnings(SummaryPrinter& out, const std::vector<CaseResult>& cases) {
               ? fmt::format(
                     "audit {} lacked evidence in {} cases, so its check of them is incomplete; the HTML report tags these cases with a warning",
                     warning.audit, count)
-              : fmt::format("{}: {}", c.full_name(), one_line(warning.text));
+              : fmt::format("{}: {}", c.full_name(), to_truncated_line(warning.text));
       if (shown.insert(text).second) out.line("warning", text);
     }
 }
@@ -142,7 +144,7 @@ void add_warnings(SummaryPrinter& out, const std::vector<CaseResult>& cases) {
 void add_skips(SummaryPrinter& out, const std::vector<CaseResult>& cases) {
   std::map<std::string, std::vector<std::string>> by_reason;
   for (const CaseResult& c : cases)
-    if (c.verdict == Verdict::skip) by_reason[one_line(c.reason(), 120)].push_back(display_name(c));
+    if (c.verdict == Verdict::skip) by_reason[to_truncated_line(c.reason(), 120)].push_back(display_name(c));
   for (const auto& [reason, names] : by_reason)
     out.line("skipped", fmt::format("{}: {}",
                                     names.size() > 2 ? fmt::format("{} cases", names.size())
@@ -154,31 +156,31 @@ void add_skips(SummaryPrinter& out, const std::vector<CaseResult>& cases) {
 
 std::string console_summary(const RunResult& run, const fs::path& run_dir, bool color) {
   SummaryPrinter out(color);
-  const Counts n = count(run.cases);
+  const VerdictCounts n = count_results(run.cases);
   out.out += "\n";
-  const std::vector<std::string> answer = comparison_summary(run);
+  const std::vector<std::string> answer = kernel_comparison_summary_lines(run);
   for (const std::string& line : answer) out.line(&line == &answer.front() ? "answer" : "", line);
-  add_slowest(out, run.cases);
+  add_slowest_cases(out, run.cases);
   add_skips(out, run.cases);
   for (const CaseResult& c : run.cases)
     for (const std::string& reason : c.retry_reasons)
-      out.line("retried", fmt::format("{}: {}", display_name(c), one_line(reason, 120)));
+      out.line("retried", fmt::format("{}: {}", display_name(c), to_truncated_line(reason, 120)));
   add_warnings(out, run.cases);
   add_failures(out, run, run_dir);
   for (const CaseResult& c : run.cases)
     if (c.failed_as_expected())
-      out.line("expected", fmt::format("{}: {}", display_name(c), one_line(c.expected, 160)));
-  const std::vector<std::string> repetitions = repetition_lines(run);
+      out.line("expected", fmt::format("{}: {}", display_name(c), to_truncated_line(c.expected, 160)));
+  const std::vector<std::string> repetitions = repeated_case_summary_lines(run);
   for (const std::string& line : repetitions) out.line(&line == &repetitions.front() ? "rate" : "", line);
   if (n.failed > 0 && !run.command.empty()) out.line("repeat", run.command);
-  out.out += setup_summary(setup_lines(run));
-  out.line("took", took(run));
+  out.out += run_setup_summary_text(describe_run_setup(run));
+  out.line("took", run_duration_text(run));
   out.line("run", (run_dir / "index.html").native());
   if (n.errors > 0)
     out.line("note", fmt::format("{} of the failures {}, not a verdict on the kernel", n.errors,
                                  n.errors == 1 ? "is an infrastructure error" : "are infrastructure errors"));
-  const std::vector<std::string> problems = run_problems(run);
-  for (const std::string& problem : problems) out.error_line("problem", one_line(problem, 400));
+  const std::vector<std::string> problems = run_level_failures(run);
+  for (const std::string& problem : problems) out.error_line("problem", to_truncated_line(problem, 400));
   const char* color_code = n.failed > 0 || !problems.empty() ? "31" : n.passed > 0 ? "32" : "33";
   out.out += out.colorize(color_code, summary_line(n)) + "\n";
   return out.out;

@@ -38,7 +38,7 @@ TEST(ConsoleSummary, WarningOfAPassedCaseIsInEveryReport) {
   EXPECT_THAT(console_summary(run, "r"),
               HasSubstr("\nwarning   " + run.cases[0].full_name() + ": a.sh:2: cat <f failed\n"));
   EXPECT_THAT(console_summary(run, "r"), EndsWith("\n1 passed, 0 failed, 0 skipped\n"));
-  EXPECT_THAT(ktap(run), HasSubstr("warning: a.sh:2: cat <f failed"));
+  EXPECT_THAT(results_as_ktap(run), HasSubstr("warning: a.sh:2: cat <f failed"));
   EXPECT_THAT(junit_xml(run), HasSubstr("warning: a.sh:2: cat &lt;f failed"));
   EXPECT_THAT(index_html(run, std::vector<CaseEvents>(1)), HasSubstr("Warning: a.sh:2: cat &lt;f failed"));
   EXPECT_EQ(nlohmann::json(run.cases[0]).get<CaseResult>().warnings, run.cases[0].warnings);

@@ -13,15 +13,15 @@
 namespace o2lab {
 namespace {
 
-constexpr double strip_width = 500;
-constexpr double strip_height = 46;
+constexpr double kDotPlotWidthPx = 500;
+constexpr double kDotPlotHeightPx = 46;
 
-struct TimingKind {
+struct ReactionTimeKind {
   const char* what;
   const char* title;
   const char* text;
 };
-constexpr TimingKind kTimingKinds[] = {
+constexpr ReactionTimeKind kTimingKinds[] = {
     // The history stores this kind as "fenced", not "fence", because older o2lab versions used "fence" for
     // node deaths of any cause.
     {"fenced", "Fence", "from a fault to the death of the node that is fenced because of it"},
@@ -31,51 +31,52 @@ constexpr TimingKind kTimingKinds[] = {
     {"resume", "Resume", "longest time in which a writer on a survivor could not write"},
 };
 
-std::vector<double> seconds_of(const std::vector<Timing>& timings) {
+std::vector<double> seconds_of(const std::vector<ReactionTime>& timings) {
   std::vector<double> out;
-  for (const Timing& one : timings) out.push_back(one.seconds);
+  for (const ReactionTime& one : timings) out.push_back(one.seconds);
   return out;
 }
 
 /// Returns the reaction times of one kind (such as "detect"), grouped by the cluster timeouts under which
 /// they were measured.
-std::map<std::string, std::vector<Timing>> group_by_timeouts(const std::vector<Timing>& timings,
-                                                             const std::string& what) {
-  std::map<std::string, std::vector<Timing>> out;
-  for (const Timing& one : timings)
-    if (one.what == what) out[one.timeouts].push_back(one);
+std::map<std::string, std::vector<ReactionTime>> group_by_timeouts(const std::vector<ReactionTime>& timings,
+                                                                   const std::string& what) {
+  std::map<std::string, std::vector<ReactionTime>> out;
+  for (const ReactionTime& one : timings)
+    if (one.kind == what) out[one.cluster_timeouts].push_back(one);
   return out;
 }
 
-std::string dots_svg(const std::vector<Timing>& timings, const char* kind, double y, double scale,
+std::string dots_svg(const std::vector<ReactionTime>& timings, const char* kind, double y, double scale,
                      size_t limit) {
   std::string out;
   size_t n = 0;
-  for (const Timing& one : timings) {
+  for (const ReactionTime& one : timings) {
     if (++n > limit) break;
     // Spread the dots over three rows, so that equal values stay visible.
     out += fmt::format(R"(<circle class="{}" cx="{:.1f}" cy="{:.1f}" r="3.5" data-l="{}: {:.2f} s"/>)", kind,
-                       one.seconds * scale, y + static_cast<double>(n % 3) * 3, html(one.test), one.seconds);
+                       one.seconds * scale, y + static_cast<double>(n % 3) * 3, escape_html(one.case_name),
+                       one.seconds);
   }
   return out;
 }
 
 /// Returns the HTML table row that plots one kind of reaction time, measured under one set of cluster
 /// timeouts.
-std::string distribution_row_html(const TimingKind& row, const std::string& timeouts,
-                                  const std::vector<Timing>& this_run,
-                                  const std::vector<Timing>& earlier_runs) {
+std::string distribution_row_html(const ReactionTimeKind& row, const std::string& timeouts,
+                                  const std::vector<ReactionTime>& this_run,
+                                  const std::vector<ReactionTime>& earlier_runs) {
   const std::vector<double> values = seconds_of(this_run), before = seconds_of(earlier_runs);
   double max_seconds = *std::max_element(values.begin(), values.end());
   if (!before.empty()) max_seconds = std::max(max_seconds, *std::max_element(before.begin(), before.end()));
-  const double scale = (strip_width - 20) / std::max(max_seconds, 1e-6);
+  const double scale = (kDotPlotWidthPx - 20) / std::max(max_seconds, 1e-6);
   const double q1 = quantile(values, 0.25), middle = median(values), q3 = quantile(values, 0.75);
   std::string out = fmt::format(
       R"(<tr><td><b>{}</b>{}<br><span class="soft">{}</span></td><td>)"
       R"(<svg class="spread" viewBox="-6 0 {} {}" width="{}" height="{}" role="img" aria-label="{}">)",
-      row.title, timeouts.empty() ? "" : " " + html(timeouts), row.text, strip_width, strip_height,
-      strip_width, strip_height, row.title);
-  out += fmt::format(R"(<rect class="rail" x="0" y="32" width="{:.0f}" height="1"/>)", strip_width - 20);
+      row.title, timeouts.empty() ? "" : " " + escape_html(timeouts), row.text, kDotPlotWidthPx,
+      kDotPlotHeightPx, kDotPlotWidthPx, kDotPlotHeightPx, row.title);
+  out += fmt::format(R"(<rect class="rail" x="0" y="32" width="{:.0f}" height="1"/>)", kDotPlotWidthPx - 20);
   out += fmt::format(R"(<rect class="box" x="{:.1f}" y="13" width="{:.1f}" height="17"/>)", q1 * scale,
                      std::max((q3 - q1) * scale, 1.0));
   out += fmt::format(R"(<rect class="middle" x="{:.1f}" y="11" width="2" height="21"/>)", middle * scale - 1);
@@ -98,9 +99,10 @@ std::string distribution_row_html(const TimingKind& row, const std::string& time
 
 }  // namespace
 
-std::string distributions_html(const std::vector<Timing>& this_run, const std::vector<Timing>& earlier_runs) {
+std::string reaction_time_distributions_html(const std::vector<ReactionTime>& this_run,
+                                             const std::vector<ReactionTime>& earlier_runs) {
   std::string out;
-  for (const TimingKind& row : kTimingKinds) {
+  for (const ReactionTimeKind& row : kTimingKinds) {
     auto before = group_by_timeouts(earlier_runs, row.what);
     for (const auto& [timeouts, times] : group_by_timeouts(this_run, row.what))
       out += distribution_row_html(row, timeouts, times, before[timeouts]);

@@ -13,6 +13,7 @@ namespace o2lab {
 /// resume writes. Each of these reaction times gets one row per set of cluster timeouts, with one dot per
 /// measurement. Measurements from earlier runs appear as faint dots and do not affect the median and
 /// quartiles. Returns an empty string if this run has no measurements.
-std::string distributions_html(const std::vector<Timing>& this_run, const std::vector<Timing>& earlier_runs);
+std::string reaction_time_distributions_html(const std::vector<ReactionTime>& this_run,
+                                             const std::vector<ReactionTime>& earlier_runs);
 
 }  // namespace o2lab

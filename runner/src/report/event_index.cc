@@ -18,10 +18,10 @@
 namespace o2lab {
 namespace {
 
-constexpr size_t kEventChunk = 1 << 20;  ///< bytes that are read or written at once
+constexpr size_t kEventIoChunkBytes = 1 << 20;  ///< bytes that are read or written at once
 /// Guest trace events reach the host with a delay. An event that happened during a case is assigned to the
 /// case only if it arrives within this time after the case ended.
-constexpr Duration kMaxTraceDelay = 60s;
+constexpr Duration kMaxTraceEventArrivalDelay = 60s;
 
 /// Returns the index entries with a timestamp from `first_ns` to `last_ns` inclusive. `entries` must be
 /// sorted by timestamp.
@@ -51,7 +51,7 @@ void EventIndex::add_file(const fs::path& file, std::optional<int> lab, Duration
   sources_.push_back({fd, nullptr, time_offset});
   std::string text;     // what has been read and not yet indexed
   uint64_t offset = 0;  // file offset of the start of `text`
-  for (std::vector<char> chunk(kEventChunk);;) {
+  for (std::vector<char> chunk(kEventIoChunkBytes);;) {
     const ssize_t n = ::read(fd->get(), chunk.data(), chunk.size());
     if (n < 0 && errno == EINTR) continue;
     if (n < 0) fail_errno(fmt::format("read {}", file.native()));
@@ -68,7 +68,7 @@ void EventIndex::add_file(const fs::path& file, std::optional<int> lab, Duration
 }
 
 void EventIndex::add_line(std::string_view line, bool complete, uint64_t offset, std::optional<int> lab) {
-  std::optional<EventHead> head = complete ? scan_event(line) : std::nullopt;
+  std::optional<RawEventLine> head = complete ? split_event_line(line) : std::nullopt;
   const std::optional<Event> event = head ? std::nullopt : parse_event(line);
   if (event) head = {to_ns(event->at), event->lab, event->node, {}, event->source, event->kind, {}, {}};
   if (!head) return;
@@ -85,7 +85,7 @@ void EventIndex::add_line(std::string_view line, bool complete, uint64_t offset,
                     static_cast<uint16_t>(sources_.size() - 1),
                     static_cast<uint8_t>(head->node),
                     type};
-  LabEvents& events = labs_[lab.value_or(head->lab)];
+  LabEvents& events = events_by_lab_[lab.value_or(head->lab)];
   if (!events.entries.empty() && entry.ns < events.entries.back().ns) events.sorted = false;
   events.entries.push_back(entry);
   if (type == Type::guest_clock || type == Type::power_on) events.clock_changes[entry.node].push_back(entry);
@@ -107,8 +107,8 @@ void EventIndex::add(const EventIndex& other, Duration time_offset, int first_la
       to.push_back(entry);
     }
   };
-  for (const auto& [lab, events] : other.labs_) {
-    LabEvents& target = labs_[lab + first_lab];
+  for (const auto& [lab, events] : other.events_by_lab_) {
+    LabEvents& target = events_by_lab_[lab + first_lab];
     append(events.entries, target.entries);
     for (const auto& [node, changes] : events.clock_changes) append(changes, target.clock_changes[node]);
     target.sorted = target.entries.size() == events.entries.size();
@@ -118,7 +118,7 @@ void EventIndex::add(const EventIndex& other, Duration time_offset, int first_la
 
 void EventIndex::sort() {
   const auto earlier = [](const Entry& a, const Entry& b) { return a.ns < b.ns; };
-  for (auto& [lab, events] : labs_) {
+  for (auto& [lab, events] : events_by_lab_) {
     if (std::exchange(events.sorted, true)) continue;
     std::stable_sort(events.entries.begin(), events.entries.end(), earlier);
     for (auto& [node, changes] : events.clock_changes)
@@ -138,44 +138,45 @@ void EventIndex::read_line(const Entry& entry, std::string& out) const {
   out.resize(static_cast<size_t>(n));
 }
 
-void EventIndex::parse_into(std::vector<Event>& out, int lab, const Entry& entry) const {
+void EventIndex::append_parsed_event(std::vector<Event>& out, int lab, const Entry& entry) const {
   std::string line;
   read_line(entry, line);
   std::optional<Event> event = parse_event(line);
   if (!event) return;
   event->lab = lab;
   if (const Duration time_offset = sources_[entry.source].time_offset; time_offset != Duration::zero())
-    shift(*event, time_offset);
+    shift_timestamps(*event, time_offset);
   out.push_back(std::move(*event));
 }
 
 std::vector<Event> EventIndex::read(int lab, TimePoint from, TimePoint to) const {
-  const auto events = labs_.find(lab);
-  if (events == labs_.end()) return {};
+  const auto events = events_by_lab_.find(lab);
+  if (events == events_by_lab_.end()) return {};
   const std::vector<Entry>& entries = events->second.entries;
   std::vector<Event> out;
-  for (const Entry& entry : entries_between(entries, to_ns(from), to_ns(to))) parse_into(out, lab, entry);
+  for (const Entry& entry : entries_between(entries, to_ns(from), to_ns(to)))
+    append_parsed_event(out, lab, entry);
   // If a node keeps running after the case, its guest_clock event and its last trace events arrive after the
   // case has ended. Read these too, because they are needed to convert guest timestamps and may belong to the
   // case.
   for (const auto& [node, changes] : events->second.clock_changes) {
     const auto next = std::ranges::upper_bound(changes, to_ns(to), {}, &Entry::ns);
     if (next == changes.end() || next->type != Type::guest_clock) continue;
-    const int64_t last = std::min(next->ns, to_ns(to + kMaxTraceDelay));
+    const int64_t last = std::min(next->ns, to_ns(to + kMaxTraceEventArrivalDelay));
     for (const Entry& entry : entries_between(entries, to_ns(to) + 1, last))
-      if (entry.type == Type::trace && entry.node == node) parse_into(out, lab, entry);
-    parse_into(out, lab, *next);
+      if (entry.type == Type::trace && entry.node == node) append_parsed_event(out, lab, entry);
+    append_parsed_event(out, lab, *next);
   }
-  out = on_host_clock(std::move(out));
+  out = convert_event_times_to_host_clock(std::move(out));
   std::erase_if(out, [&](const Event& event) { return event.at < from || event.at > to; });
   return out;
 }
 
 std::vector<Event> EventIndex::read_lifecycle_events(int lab, TimePoint from, TimePoint to) const {
   std::vector<Event> out;
-  if (const auto events = labs_.find(lab); events != labs_.end())
+  if (const auto events = events_by_lab_.find(lab); events != events_by_lab_.end())
     for (const Entry& entry : entries_between(events->second.entries, to_ns(from), to_ns(to)))
-      if (entry.type == Type::lifecycle || entry.type == Type::power_on) parse_into(out, lab, entry);
+      if (entry.type == Type::lifecycle || entry.type == Type::power_on) append_parsed_event(out, lab, entry);
   return out;
 }
 
@@ -189,23 +190,23 @@ void EventIndex::write(const fs::path& file, int64_t wall_offset) const {
     return a.at->ns != b.at->ns ? a.at->ns > b.at->ns : a.lab > b.lab;
   };
   std::priority_queue<Cursor, std::vector<Cursor>, decltype(later)> cursors(later);
-  for (const auto& [lab, events] : labs_)
+  for (const auto& [lab, events] : events_by_lab_)
     cursors.push({lab, events.entries.data(), events.entries.data() + events.entries.size()});
-  FileWriter writer(file);
+  AtomicFileWriter writer(file);
   std::string text, line;
   while (!cursors.empty()) {
     Cursor next = cursors.top();
     cursors.pop();
     read_line(*next.at, line);
     // A guest_clock event also has timestamps in its fields, so it must be parsed completely.
-    if (const auto head = next.at->type == Type::guest_clock ? std::nullopt : scan_event(line)) {
-      append_moved_event(text, *head, next.at->ns, next.lab);
+    if (const auto head = next.at->type == Type::guest_clock ? std::nullopt : split_event_line(line)) {
+      append_retimed_event(text, *head, next.at->ns, next.lab);
     } else {
       std::vector<Event> parsed;
-      parse_into(parsed, next.lab, *next.at);
+      append_parsed_event(parsed, next.lab, *next.at);
       for (const Event& event : parsed) text += format_event(event, wall_offset);
     }
-    if (text.size() >= kEventChunk) writer.write(std::exchange(text, {}));
+    if (text.size() >= kEventIoChunkBytes) writer.write(std::exchange(text, {}));
     if (++next.at != next.end) cursors.push(next);
   }
   writer.write(text);

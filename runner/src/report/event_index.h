@@ -28,8 +28,8 @@ class EventIndex {
   /// numbers.
   void add(const EventIndex& other, Duration time_offset, int first_lab);
 
-  bool has_lab(int lab) const { return labs_.contains(lab); }
-  int highest_lab() const { return labs_.empty() ? 0 : labs_.rbegin()->first; }
+  bool has_lab(int lab) const { return events_by_lab_.contains(lab); }
+  int highest_lab_number() const { return events_by_lab_.empty() ? 0 : events_by_lab_.rbegin()->first; }
 
   /// Returns the events of one lab between two times (inclusive). Guest timestamps are converted to the
   /// host's clock.
@@ -69,10 +69,10 @@ class EventIndex {
   void add_line(std::string_view line, bool complete, uint64_t offset, std::optional<int> lab);
   void sort();
   void read_line(const Entry& entry, std::string& out) const;
-  void parse_into(std::vector<Event>& out, int lab, const Entry& entry) const;
+  void append_parsed_event(std::vector<Event>& out, int lab, const Entry& entry) const;
 
   std::vector<Source> sources_;
-  std::map<int, LabEvents> labs_;
+  std::map<int, LabEvents> events_by_lab_;
 };
 
 }  // namespace o2lab

@@ -88,7 +88,7 @@ TEST(EventIndex, MovesGuestClocksWithTheirRun) {
   EventIndex written;
   written.add_file(dir.path() / "events.jsonl");
   for (const EventIndex& index : {merged, written}) {
-    EXPECT_EQ(index.highest_lab(), 5);
+    EXPECT_EQ(index.highest_lab_number(), 5);
     EXPECT_EQ(index.read(5, at(1h), at(2h)).at(0).at, at(1h + 11s));
   }
 }

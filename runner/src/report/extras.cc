@@ -32,17 +32,18 @@ void add_heartbeat_writes(const nlohmann::json& in, int node, std::map<int, std:
 
 }  // namespace
 
-void read_case_files(const RunResult& run, const fs::path& run_dir, ReportExtras& extras) {
+void collect_heartbeats_and_console_logs(const RunResult& run, const fs::path& run_dir,
+                                         ReportExtras& extras) {
   for (const CaseResult& c : run.cases) {
-    if (is_test(c)) continue;  // a test of an external suite has no files of its own
+    if (is_external_suite_test(c)) continue;  // a test of an external suite has no files of its own
     const fs::path dir = run_dir / c.folder();
     for (int node = 1; c.failed() && node <= c.nodes; ++node)
-      extras.consoles[c.folder()][node] = dir / fmt::format("node{}.console", node);
+      extras.console_log_paths[c.folder()][node] = dir / fmt::format("node{}.console", node);
     try {
-      auto& beats = extras.beats[c.folder()];
+      auto& beats = extras.heartbeats[c.folder()];
       add_heartbeat_writes(try_parse_json(read_file_or_empty(dir / "heartbeat.json")), 0, beats);
       for (auto& [node, times] : beats) {
-        for (TimePoint& at : times) at += file_clock_offset(run, c.folder());
+        for (TimePoint& at : times) at += case_files_clock_offset(run, c.folder());
         std::sort(times.begin(), times.end());
       }
     } catch (const nlohmann::json::exception&) {

@@ -15,7 +15,7 @@
 namespace o2lab {
 
 /// Earlier results, for comparison in the report of a new run.
-struct Past {
+struct EarlierResults {
   /// The numbers of passed, failed and skipped cases in an earlier run. Only cases that are also in the new
   /// run are counted.
   struct Run {
@@ -28,22 +28,23 @@ struct Past {
   std::vector<Run> runs;  ///< earlier runs with at least half of the new run's cases, oldest first
   /// The earlier verdicts of each case as a string with one letter per result, oldest first: 'p' (pass), 'f'
   /// (fail), 'e' (error) or 's' (skip).
-  std::map<CaseKey, std::string> verdicts;
-  std::vector<Timing> times;  ///< reaction times that the new run's cases measured in earlier runs
+  std::map<CaseKey, std::string> verdict_letters_by_case;
+  std::vector<ReactionTime>
+      cluster_reaction_times;  ///< reaction times that the new run's cases measured in earlier runs
 };
 
 /// Additional data for the HTML report of a run.
 struct ReportExtras {
-  std::string section;  ///< HTML to insert before the cases
-  Past past;
+  std::string extra_section_html;  ///< HTML to insert before the cases
+  EarlierResults earlier_results;
   /// The times of each node's heartbeat writes, keyed by case directory and node.
-  std::map<std::string, std::map<int, std::vector<TimePoint>>> beats;
+  std::map<std::string, std::map<int, std::vector<TimePoint>>> heartbeats;
   /// The console log of each node, keyed by case directory and node. Only failed cases have an entry.
-  std::map<std::string, std::map<int, fs::path>> consoles = {};
+  std::map<std::string, std::map<int, fs::path>> console_log_paths = {};
 };
 
 /// Fills in `extras` from the case directories: the heartbeat writes of every case (heartbeat.json), and the
 /// paths of the console logs of failed cases.
-void read_case_files(const RunResult& run, const fs::path& run_dir, ReportExtras& extras);
+void collect_heartbeats_and_console_logs(const RunResult& run, const fs::path& run_dir, ReportExtras& extras);
 
 }  // namespace o2lab

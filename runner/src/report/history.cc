@@ -55,11 +55,11 @@ CREATE INDEX reports_by_case ON reports(case_id);
     // were stored with an older schema.
     "ALTER TABLE cases ADD COLUMN host_time_ns INTEGER;"};
 
-constexpr auto kNewestSchema = static_cast<int64_t>(kMigrations.size());
+constexpr auto kNewestSchemaVersion = static_cast<int64_t>(kMigrations.size());
 /// The oldest schema version that this code can read. Every o2lab release understands it. The schema is
 /// upgraded further only when a write needs a newer column, because older releases refuse a newer database.
-constexpr int64_t kMinReadableSchema = 2;
-constexpr int64_t kSchemaWithHostTime = 3;
+constexpr int64_t kMinReadableSchemaVersion = 2;
+constexpr int64_t kSchemaVersionWithHostTimeColumn = 3;
 
 int64_t schema_version(Database& db, const std::string& name = "main") {
   Statement version = db.prepare("PRAGMA " + name + ".user_version");
@@ -82,12 +82,12 @@ fs::path RunHistory::default_file() {
 
 RunHistory::RunHistory(const fs::path& file) : db_(ensure_parent_dir(file)) {
   const int64_t found = schema_version(db_);
-  if (found > kNewestSchema)
+  if (found > kNewestSchemaVersion)
     fail(ErrorKind::input, "{}: written by a newer o2lab (schema {}, this version supports up to {})",
-         file.native(), found, kNewestSchema);
-  if (found >= kMinReadableSchema) return;
+         file.native(), found, kNewestSchemaVersion);
+  if (found >= kMinReadableSchemaVersion) return;
   Transaction transaction(db_);
-  upgrade_schema(db_, kMinReadableSchema);
+  upgrade_schema(db_, kMinReadableSchemaVersion);
   transaction.commit();
 }
 
@@ -95,7 +95,7 @@ bool RunHistory::add(const RunResult& run, const fs::path& run_dir,
                      const std::vector<CaseEvents>& case_events, const std::vector<std::string>& replaces) {
   Transaction transaction(db_);
   for (const std::string& id : replaces) db_.prepare("DELETE FROM runs WHERE id = ?").bind(id).run();
-  const Counts n = count(run.cases);
+  const VerdictCounts n = count_results(run.cases);
   db_.prepare("INSERT OR IGNORE INTO runs VALUES(?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?)")
       .bind(run.id)
       // Store the real path of the run directory, because a symlink such as results/latest will point to
@@ -117,10 +117,10 @@ bool RunHistory::add(const RunResult& run, const fs::path& run_dir,
       .bind(host_of(run))
       .bind(run.unfinished.empty() ? 1 : 0)
       .run();
-  if (db_.changes() == 0) return false;
+  if (db_.changed_row_count() == 0) return false;
   const auto has_host_time = [](const CaseResult& c) { return c.waited() != c.duration(); };
   if (std::any_of(run.cases.begin(), run.cases.end(), has_host_time))
-    upgrade_schema(db_, kSchemaWithHostTime);
+    upgrade_schema(db_, kSchemaVersionWithHostTimeColumn);
   Statement add_case = db_.prepare(
       "INSERT OR IGNORE INTO cases(run, name, folder, flavour, verdict, class, reason, duration_ns, attempts, expected) VALUES(?,?,?,?,?,?,?,?,?,?)");
   Statement add_report = db_.prepare("INSERT INTO reports VALUES(?,?,?,?,?)");
@@ -134,13 +134,13 @@ bool RunHistory::add(const RunResult& run, const fs::path& run_dir,
         .bind(c.flavour.empty() ? run.kernel.flavour : c.flavour)
         .bind(std::string(c.unexpected_pass ? name_of(Verdict::pass) : name_of(c.verdict)))
         .bind(std::string(name_of(c.failure)))
-        .bind(one_line(full_reason(c), 300))
+        .bind(to_truncated_line(full_failure_reason(c), 300))
         .bind(int64_t{c.duration().count()})
         .bind(c.attempts)
         .bind(c.failed_as_expected() ? c.expected : "")
         .run();
-    if (db_.changes() == 0) continue;
-    const int64_t id = db_.last_id();
+    if (db_.changed_row_count() == 0) continue;
+    const int64_t id = db_.last_insert_rowid();
     if (has_host_time(c))
       db_.prepare("UPDATE cases SET host_time_ns = ? WHERE id = ?")
           .bind(int64_t{c.waited().count()})
@@ -164,7 +164,8 @@ bool RunHistory::add(const RunResult& run, const fs::path& run_dir,
           .bind(one.ok ? 1 : 0)
           .run();
     if (i < case_events.size())
-      for (const Timing& one : case_events[i].times) add_time.bind(id).bind(one.what).bind(one.seconds).run();
+      for (const ReactionTime& one : case_events[i].cluster_reaction_times)
+        add_time.bind(id).bind(one.kind).bind(one.seconds).run();
   }
   transaction.commit();
   return true;
@@ -181,7 +182,7 @@ void RunHistory::copy_runs_from(const fs::path& other, const fs::path& folder) {
            "INSERT INTO main.runs SELECT * FROM other.runs WHERE substr(dir, 1, length(?1)) = ?1 AND NOT EXISTS (SELECT 1 FROM main.runs)")
         .bind(prefix)
         .run();
-    if (db_.changes() > 0) {
+    if (db_.changed_row_count() > 0) {
       upgrade_schema(db_, schema_version(db_, "other"));
       db_.run("INSERT INTO main.cases SELECT * FROM other.cases WHERE run IN (SELECT id FROM main.runs)");
       for (const char* table : {"intervals", "times", "reports"})
@@ -194,12 +195,12 @@ void RunHistory::copy_runs_from(const fs::path& other, const fs::path& folder) {
   db_.run("DETACH other");
 }
 
-std::map<std::string, Duration> RunHistory::durations(const std::string& flavour,
-                                                      const std::string& topology) {
+std::map<std::string, Duration> RunHistory::median_case_durations(const std::string& flavour,
+                                                                  const std::string& topology) {
   constexpr size_t kMaxRuns = 5;
   Statement found = db_.prepare(fmt::format(
       "SELECT c.name, coalesce({}, c.duration_ns) FROM cases c JOIN runs r ON c.run = r.id WHERE c.verdict IN ('pass', 'fail') AND c.flavour = ? AND r.topology = ? ORDER BY r.started_ns DESC",
-      schema_version(db_) >= kSchemaWithHostTime ? "c.host_time_ns" : "NULL"));
+      schema_version(db_) >= kSchemaVersionWithHostTimeColumn ? "c.host_time_ns" : "NULL"));
   found.bind(flavour).bind(topology);
   std::map<std::string, std::vector<double>> last;
   while (found.step())
@@ -215,8 +216,9 @@ bool import_run(RunHistory& history, const fs::path& run_dir) {
 }
 
 bool import_run(RunHistory& history, const RunResult& run, const fs::path& run_dir) {
-  const std::vector<CaseEvents> case_events = split_events(run, read_events(run_dir));
-  if (!parts_of(run).empty()) return add_merged(history, run, run_dir, case_events);
+  const std::vector<CaseEvents> case_events = split_events_by_case(run, read_events(run_dir));
+  if (!parts_of_merged_run(run).empty())
+    return store_merged_run_in_history(history, run, run_dir, case_events);
   // Replace the stored copy of this run if it is outdated. The run may have been resumed since it was stored,
   // or an older o2lab version may have stored it as finished although it was not.
   std::vector<std::string> outdated;

@@ -39,7 +39,7 @@ class RunHistory {
   /// Returns the earlier results of the cases of `run`, each on the same kernel flavour and topology. Reads
   /// the stored runs newest first, until it has found `max_runs` runs that contain at least half of these
   /// cases. A merged run counts as one run, although it is stored once per kernel and topology.
-  Past before(const RunResult& run, int max_runs = 30);
+  EarlierResults earlier_results(const RunResult& run, int max_runs = 30);
   /// Results of the cases whose name matches an SQLite GLOB pattern (*, ?, [...]), oldest first.
   std::vector<StoredCase> cases(const std::string& name_pattern, const std::string& run_pattern = "*");
   /// Returns, for each combination of case, kernel flavour and topology, the results from its last `max_runs`
@@ -47,14 +47,15 @@ class RunHistory {
   std::vector<StoredCase> earlier_cases(int64_t before_ns, int max_runs);
   /// Returns the expected duration of each case on this kernel flavour and topology (RunResult::topology).
   /// The estimate is the median of its last five runs with a verdict.
-  std::map<std::string, Duration> durations(const std::string& flavour, const std::string& topology);
+  std::map<std::string, Duration> median_case_durations(const std::string& flavour,
+                                                        const std::string& topology);
   /// Ids of the runs that match an SQLite GLOB pattern, oldest first.
-  std::vector<std::string> runs(const std::string& pattern);
+  std::vector<std::string> run_ids_matching(const std::string& pattern);
   /// All runs, oldest first.
   std::vector<StoredRun> stored_runs();
   /// Returns each distinct kernel report from the runs that began before the wall time `before_ns`, together
   /// with the first run in which the report occurred.
-  std::vector<SeenReport> reports_before(int64_t before_ns);
+  std::vector<FirstSeenKernelReport> kernel_reports_before(int64_t before_ns);
 
  private:
   std::vector<StoredCase> read_cases(Statement& found);

@@ -20,9 +20,9 @@ constexpr const char* kCaseColumns =
 struct EarlierRun {
   std::string dir;
   int64_t started_ns = 0;
-  Past::Run counts;
+  EarlierResults::Run counts;
   std::map<CaseKey, std::string> verdicts;
-  std::vector<Timing> times;
+  std::vector<ReactionTime> times;
 
   void add(const CaseKey& key, const std::string& verdict, bool expected) {
     verdicts[key] += verdict.substr(0, 1);
@@ -33,26 +33,26 @@ struct EarlierRun {
   /// Adds this run's results to `out`, which already holds the results of newer runs. `wanted` is the number
   /// of cases in the new run. A run with fewer than half of these cases is left out of the HTML report's bar
   /// chart, because the missing cases would look as if they had not passed.
-  void add_to(Past& out, size_t wanted) const {
+  void add_to(EarlierResults& out, size_t wanted) const {
     constexpr size_t kMaxVerdicts = 10;
     for (const auto& [key, letters] : verdicts) {
-      std::string& all = out.verdicts[key];
+      std::string& all = out.verdict_letters_by_case[key];
       all.insert(0, letters);
       if (all.size() > kMaxVerdicts) all.erase(0, all.size() - kMaxVerdicts);
     }
-    out.times.insert(out.times.end(), times.begin(), times.end());
+    out.cluster_reaction_times.insert(out.cluster_reaction_times.end(), times.begin(), times.end());
     if (!verdicts.empty() && 2 * verdicts.size() >= wanted) out.runs.push_back(counts);
   }
 };
 
 }  // namespace
 
-Past RunHistory::before(const RunResult& run, int max_runs) {
-  const std::vector<CaseKey> keys = keys_of(run);
+EarlierResults RunHistory::earlier_results(const RunResult& run, int max_runs) {
+  const std::vector<CaseKey> keys = case_keys_of(run);
   std::map<CaseKey, std::string> timeouts_by_case;
   for (size_t i = 0; i < keys.size(); ++i)
-    timeouts_by_case.emplace(keys[i], timeouts_of(run.cases[i], keys[i].topology));
-  Past out;
+    timeouts_by_case.emplace(keys[i], cluster_timeouts_text(run.cases[i], keys[i].topology));
+  EarlierResults out;
   Statement runs = db_.prepare(R"sql(SELECT id, dir, started_ns, started, topology FROM runs
       WHERE started_ns < ? AND id != ? ORDER BY started_ns DESC, dir, id)sql");
   Statement cases =
@@ -87,7 +87,7 @@ Past RunHistory::before(const RunResult& run, int max_runs) {
   return out;
 }
 
-std::vector<std::string> RunHistory::runs(const std::string& pattern) {
+std::vector<std::string> RunHistory::run_ids_matching(const std::string& pattern) {
   std::vector<std::string> out;
   Statement found = db_.prepare("SELECT id FROM runs WHERE id GLOB ? ORDER BY started_ns");
   found.bind(pattern);
@@ -108,9 +108,9 @@ std::vector<StoredRun> RunHistory::stored_runs() {
     one.ended_ns = found.integer(3);
     one.started = found.text(4);
     one.flavour = found.text(5);
-    one.version = found.text(6);
+    one.kernel_version = found.text(6);
     one.kernel_hash = found.text(7);
-    one.accel = found.text(8);
+    one.qemu_accelerator = found.text(8);
     one.topology = found.text(9);
     one.host = found.text(10);
     one.command = found.text(11);
@@ -132,20 +132,20 @@ std::vector<StoredCase> RunHistory::read_cases(Statement& found) {
   while (found.step()) {
     StoredCase one;
     one.id = found.integer(0);
-    one.run = found.text(1);
-    one.started = found.text(2);
+    one.run_id = found.text(1);
+    one.run_start_time = found.text(2);
     one.started_ns = found.integer(3);
     one.flavour = found.text(5);
     one.kernel = one.flavour + " " + found.text(4);
     one.kernel_hash = found.text(6);
     one.topology = found.text(7);
-    one.accel = found.text(8);
+    one.qemu_accelerator = found.text(8);
     one.name = found.text(9);
-    one.folder = found.text(10);
+    one.case_dir = found.text(10);
     one.verdict = found.text(11);
-    one.failure = found.text(12);
+    one.failure_class = found.text(12);
     one.reason = found.text(13);
-    one.expected = found.text(14);
+    one.expected_failure_reason = found.text(14);
     one.duration = Duration(found.integer(15));
     intervals.bind(one.id);
     while (intervals.step())
@@ -154,9 +154,9 @@ std::vector<StoredCase> RunHistory::read_cases(Statement& found) {
     intervals.run();
     reports.bind(one.id);
     while (reports.step())
-      one.reports.push_back({static_cast<int>(reports.integer(0)),
-                             reports.text(1),
-                             {reports.text(2), split_lines(reports.text(3))}});
+      one.kernel_reports.push_back({static_cast<int>(reports.integer(0)),
+                                    reports.text(1),
+                                    {reports.text(2), split_lines(reports.text(3))}});
     reports.run();
     out.push_back(std::move(one));
   }
@@ -185,8 +185,8 @@ std::vector<StoredCase> RunHistory::earlier_cases(int64_t before_ns, int max_run
   return read_cases(found);
 }
 
-std::vector<SeenReport> RunHistory::reports_before(int64_t before_ns) {
-  std::vector<SeenReport> out;
+std::vector<FirstSeenKernelReport> RunHistory::kernel_reports_before(int64_t before_ns) {
+  std::vector<FirstSeenKernelReport> out;
   // With min() in a GROUP BY query, SQLite takes r.id and r.started from the row with the smallest
   // started_ns, which is the first run with the report.
   Statement found = db_.prepare(R"sql(SELECT p.title, p.frames, r.id, r.started, min(r.started_ns)

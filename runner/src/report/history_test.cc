@@ -30,7 +30,7 @@ class HistoryTest : public testing::Test {
     return out;
   }
   bool add(RunHistory& history, const RunResult& run) {
-    return history.add(run, dir_ / run.id, split_events(run, example_events()));
+    return history.add(run, dir_ / run.id, split_events_by_case(run, example_events()));
   }
   fs::path dir_ = make_runtime_dir();
   fs::path file_ = dir_ / "sub" / "history.db";
@@ -54,27 +54,27 @@ TEST_F(HistoryTest, DurationsUseHostTime) {
   RunResult one = run(1);
   one.cases[2].host_time = 9s;
   add(history, one);
-  EXPECT_EQ(history.durations("lab", "three-node").at(one.cases[2].full_name()), 9s);
+  EXPECT_EQ(history.median_case_durations("lab", "three-node").at(one.cases[2].full_name()), 9s);
 }
 
 TEST_F(HistoryTest, StoresARunOnce) {
   RunHistory history(file_);
   EXPECT_TRUE(add(history, run(1)));
   EXPECT_FALSE(add(history, run(1)));
-  EXPECT_THAT(history.runs("*"), SizeIs(1));
+  EXPECT_THAT(history.run_ids_matching("*"), SizeIs(1));
   EXPECT_THAT(history.cases("*"), SizeIs(6));
 }
 
 TEST_F(HistoryTest, ReturnsEarlierRunsForTheReport) {
   RunHistory history(file_);
   for (const int number : {3, 1, 2, 4}) add(history, run(number));
-  const Past past = history.before(run(3));
+  const EarlierResults past = history.earlier_results(run(3));
   ASSERT_THAT(past.runs, SizeIs(2)) << "neither the run itself nor later ones";
   EXPECT_EQ(past.runs[0].id, run(1).id);
   EXPECT_EQ(past.runs[1].failed, 3);
-  EXPECT_EQ(past.verdicts.at({"Fencing.TwoNodeSplit", "lab", "three-node"}), "pp");
-  EXPECT_EQ(past.verdicts.at({"Storage.AdjacentSectors/0", "lab", "three-node"}), "ee");
-  EXPECT_THAT(history.before(run(3), 1).runs, SizeIs(1));
+  EXPECT_EQ(past.verdict_letters_by_case.at({"Fencing.TwoNodeSplit", "lab", "three-node"}), "pp");
+  EXPECT_EQ(past.verdict_letters_by_case.at({"Storage.AdjacentSectors/0", "lab", "three-node"}), "ee");
+  EXPECT_THAT(history.earlier_results(run(3), 1).runs, SizeIs(1));
 }
 
 TEST_F(HistoryTest, EarlierRunsHaveTheSameKernelAndTopology) {
@@ -84,20 +84,20 @@ TEST_F(HistoryTest, EarlierRunsHaveTheSameKernelAndTopology) {
   slow.topology = "kernel-defaults";
   single.cases.resize(1);
   for (const RunResult& one : {debug, slow, single, run(4)}) add(history, one);
-  const Past past = history.before(run(5));
+  const EarlierResults past = history.earlier_results(run(5));
   ASSERT_THAT(past.runs, SizeIs(1)) << "no other kernels, no other timeouts, no runs of a single case";
   EXPECT_EQ(past.runs[0].id, run(4).id);
-  EXPECT_EQ(past.verdicts.at({"Heartbeat.EveryNodeSeesEveryOther", "lab", "three-node"}), "pp")
+  EXPECT_EQ(past.verdict_letters_by_case.at({"Heartbeat.EveryNodeSeesEveryOther", "lab", "three-node"}), "pp")
       << "results from runs of a single case count as well";
-  EXPECT_EQ(past.verdicts.at({"Fencing.TwoNodeSplit", "lab", "three-node"}), "p");
-  EXPECT_THAT(past.verdicts, SizeIs(6));
+  EXPECT_EQ(past.verdict_letters_by_case.at({"Fencing.TwoNodeSplit", "lab", "three-node"}), "p");
+  EXPECT_THAT(past.verdict_letters_by_case, SizeIs(6));
 }
 
 TEST_F(HistoryTest, FindsRunsByPattern) {
   RunHistory history(file_);
   for (const int number : {2, 1}) add(history, run(number));
-  EXPECT_THAT(history.runs("20261121*"), ElementsAre(run(1).id));
-  EXPECT_THAT(history.runs("*"), ElementsAre(run(1).id, run(2).id));
+  EXPECT_THAT(history.run_ids_matching("20261121*"), ElementsAre(run(1).id));
+  EXPECT_THAT(history.run_ids_matching("*"), ElementsAre(run(1).id, run(2).id));
   EXPECT_THAT(history.cases("Fencing.*", "20261122*"), SizeIs(3));
 }
 
@@ -129,15 +129,16 @@ TEST_F(HistoryTest, StoresKernelReportsByFingerprint) {
   for (const int number : {2, 1}) add(history, run(number));
   const auto cases = history.cases("Fencing.NodeThat*", run(2).id);
   ASSERT_THAT(cases, SizeIs(1));
-  ASSERT_THAT(cases[0].reports, SizeIs(2));
-  EXPECT_EQ(cases[0].reports[1].node, 3);
-  EXPECT_EQ(cases[0].reports[1].kind, "lockdep");
-  EXPECT_EQ(cases[0].reports[1].fingerprint, fingerprint_of(run(2).cases[2].kernel_reports[1]));
+  ASSERT_THAT(cases[0].kernel_reports, SizeIs(2));
+  EXPECT_EQ(cases[0].kernel_reports[1].node, 3);
+  EXPECT_EQ(cases[0].kernel_reports[1].kind, "lockdep");
+  EXPECT_EQ(cases[0].kernel_reports[1].fingerprint, fingerprint_of(run(2).cases[2].kernel_reports[1]));
   const int64_t later = cases[0].started_ns + 1;
-  const auto seen = history.reports_before(later);
+  const auto seen = history.kernel_reports_before(later);
   ASSERT_THAT(seen, SizeIs(1)) << "the same report from two nodes and two runs";
-  EXPECT_EQ(seen[0].run, run(1).id) << "the oldest run, not the one stored first";
-  EXPECT_THAT(history.reports_before(cases[0].started_ns - 48 * int64_t{3600} * 1000000000), SizeIs(0));
+  EXPECT_EQ(seen[0].run_id, run(1).id) << "the oldest run, not the one stored first";
+  EXPECT_THAT(history.kernel_reports_before(cases[0].started_ns - 48 * int64_t{3600} * 1000000000),
+              SizeIs(0));
 }
 
 TEST_F(HistoryTest, ExpectedFailuresAndHostsAreKept) {
@@ -146,7 +147,7 @@ TEST_F(HistoryTest, ExpectedFailuresAndHostsAreKept) {
   one.cases[2].expected = "known (link)";
   RunHistory history(file_);
   add(history, one);
-  EXPECT_EQ(history.cases("Fencing.NodeThat*")[0].expected, "known (link)");
+  EXPECT_EQ(history.cases("Fencing.NodeThat*")[0].expected_failure_reason, "known (link)");
   EXPECT_EQ(history.stored_runs().at(0).host, "host7");
   EXPECT_EQ(history.stored_runs().at(0).ended_ns - history.stored_runs().at(0).started_ns,
             one.duration.count());
@@ -163,7 +164,7 @@ TEST_F(HistoryTest, EarlierCasesAreLimitedPerCase) {
   const auto runs_of = [&](const std::string& name) {
     std::vector<std::string> out;
     for (const StoredCase& c : history.earlier_cases(last, 2))
-      if (c.name == name) out.push_back(c.run);
+      if (c.name == name) out.push_back(c.run_id);
     return out;
   };
   EXPECT_THAT(runs_of("Heartbeat.EveryNodeSeesEveryOther"), ElementsAre(run(3).id, run(4).id));
@@ -182,7 +183,7 @@ TEST_F(HistoryTest, SchemaIsUpgradedOnlyWhenAWriteNeedsIt) {
   for (CaseResult& one : old.cases) one.host_time = {};
   newer.cases[0].host_time = 1234ms;
   add(history, old);
-  EXPECT_FALSE(history.durations("lab", "three-node").empty());
+  EXPECT_FALSE(history.median_case_durations("lab", "three-node").empty());
   RunHistory copy(dir_ / "copy.db");
   copy.copy_runs_from(file_, dir_);
   EXPECT_THAT(copy.cases("*"), SizeIs(old.cases.size()));
@@ -206,21 +207,21 @@ TEST_F(HistoryTest, UpgradesOlderDatabase) {
   }
   RunHistory history(file_);
   const auto duration = [&] {
-    return history.durations("lab", "three-node").at("Fencing.NodeThatLosesOnlyItsHeartbeatDisk");
+    return history.median_case_durations("lab", "three-node").at("Fencing.NodeThatLosesOnlyItsHeartbeatDisk");
   };
   EXPECT_EQ(duration(), 25s) << "runs of then have no host time";
   EXPECT_THAT(history.cases("*"), SizeIs(12));
   EXPECT_TRUE(add(history, run(3)));
   EXPECT_THAT(history.stored_runs(), SizeIs(3));
-  EXPECT_THAT(history.cases("Fencing.NodeThat*", run(1).id).at(0).reports, SizeIs(0));
-  EXPECT_THAT(history.cases("Fencing.NodeThat*", run(3).id).at(0).reports, SizeIs(2));
+  EXPECT_THAT(history.cases("Fencing.NodeThat*", run(1).id).at(0).kernel_reports, SizeIs(0));
+  EXPECT_THAT(history.cases("Fencing.NodeThat*", run(3).id).at(0).kernel_reports, SizeIs(2));
 }
 
 TEST_F(HistoryTest, ImportsARunDirectory) {
   const RunResult one = run(1);
   const fs::path results = dir_ / one.id;
   fs::create_directories(results);
-  write_run_reports(one, split_events(one, example_events()), results);
+  write_run_reports(one, split_events_by_case(one, example_events()), results);
   write_events(results / "events.jsonl", example_events());
   RunHistory history(file_);
   EXPECT_TRUE(import_run(history, results));

@@ -20,8 +20,9 @@ inline constexpr char section_end[] = "<!--/section-->";
 
 /// Writes the extra HTML pages for the case sections that do not fit into index.html. The report is split
 /// because a browser could not open a single page with thousands of timelines.
-struct OverflowPages {
-  size_t max_bytes = std::numeric_limits<size_t>::max();  ///< maximum total size of the sections on one page
+struct OverflowPageWriter {
+  size_t max_page_bytes =
+      std::numeric_limits<size_t>::max();  ///< maximum total size of the sections on one page
   std::function<void(const std::string& name, const std::string& text)> write = {};
 };
 /// Returns "index.html" for page 1, then "cases-2.html" and so on.
@@ -31,6 +32,6 @@ std::string html_page_name(size_t number);
 /// loading anything) and follows the system's light or dark theme. Links are relative to the run directory.
 /// `case_events` comes from split_events_by_case().
 std::string index_html(const RunResult& run, const std::vector<CaseEvents>& case_events,
-                       const ReportExtras& extras = {}, const OverflowPages& overflow_pages = {});
+                       const ReportExtras& extras = {}, const OverflowPageWriter& overflow_pages = {});
 
 }  // namespace o2lab

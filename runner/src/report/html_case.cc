@@ -18,9 +18,9 @@
 namespace o2lab {
 namespace {
 
-constexpr size_t max_report_lines = 120;
-constexpr size_t max_console_lines = 40;
-constexpr size_t max_actions = 14;
+constexpr size_t kMaxKernelReportLinesShown = 120;
+constexpr size_t kMaxConsoleLinesShown = 40;
+constexpr size_t kMaxCaseActionsShown = 14;
 
 std::string interval_error(const Interval& i) {
   if (i.ok) return "";
@@ -40,13 +40,13 @@ std::string intervals_html(const std::vector<Interval>& intervals) {
         R"(<tr><td>{}</td><td class="num" data-title="Measured">{}</td><td data-title="Allowed">{}</td>)"
         R"(<td>{}</td><td class="late">{}</td></tr>)"
         "\n",
-        html(i.name), i.measured ? human(*i.measured) : "none", bounds_of(i), interval_svg(i),
-        interval_error(i));
+        escape_html(i.name), i.measured ? human(*i.measured) : "none", interval_bounds_text(i),
+        interval_svg(i), interval_error(i));
   return out + "</table></div>\n";
 }
 
 /// Returns a paragraph with the measurement error of each guest's clock.
-std::string clocks_html(const std::vector<Event>& events) {
+std::string guest_clock_errors_html(const std::vector<Event>& events) {
   std::string out;
   for (const Event& e : events) {
     if (!e.is(event_type::kGuestClock)) continue;
@@ -69,27 +69,30 @@ std::string clocks_html(const std::vector<Event>& events) {
 }
 
 std::string timeline_html(const CaseResult& c, const std::vector<Event>& events, TimelineData& view) {
-  size_t all = static_cast<size_t>(
-      std::count_if(events.begin(), events.end(), [](const Event& e) { return mark_of(e) != Mark::hidden; }));
-  if (view.shown.empty()) return "";
+  size_t all = static_cast<size_t>(std::count_if(events.begin(), events.end(), [](const Event& e) {
+    return timeline_symbol_of(e) != TimelineSymbol::hidden;
+  }));
+  if (view.shown_events.empty()) return "";
   std::string out =
       "<h3>Timeline, seconds of lab time from the start of the case</h3><div class=\"zoomed\">" +
       timeline_svg(c, view) + "</div>";
-  out += clocks_html(events);
+  out += guest_clock_errors_html(events);
   out += fmt::format(
       "<details><summary class=\"soft\">{} {} events as a list</summary><table class=\"events\">\n",
-      all > view.shown.size() ? fmt::format("The {} most important of", view.shown.size()) : "These", all);
-  for (const Event& e : view.shown)
-    out += fmt::format("<tr><td>{:+.3f}<td>{}<td>{}\n", to_seconds(e.at - c.started), lane_of(e),
-                       html(label_of(e)));
+      all > view.shown_events.size() ? fmt::format("The {} most important of", view.shown_events.size())
+                                     : "These",
+      all);
+  for (const Event& e : view.shown_events)
+    out += fmt::format("<tr><td>{:+.3f}<td>{}<td>{}\n", to_seconds(e.at - c.started), timeline_lane_of(e),
+                       escape_html(label_of(e)));
   return out + "</table></details>\n";
 }
 
 /// Returns a link to the console log of a node if the log contains `line`, otherwise an empty string.
 /// Browsers cannot jump to a line of a text file, so the link text gives the line number.
 std::string console_link(const CaseResult& c, const ReportExtras& extras, int node, const std::string& line) {
-  const auto consoles = extras.consoles.find(c.folder());
-  if (node == 0 || line.empty() || consoles == extras.consoles.end()) return "";
+  const auto consoles = extras.console_log_paths.find(c.folder());
+  if (node == 0 || line.empty() || consoles == extras.console_log_paths.end()) return "";
   const auto console = consoles->second.find(node);
   if (console == consoles->second.end()) return "";
   std::ifstream in(console->second);
@@ -97,44 +100,50 @@ std::string console_link(const CaseResult& c, const ReportExtras& extras, int no
   for (std::string text; std::getline(in, text); ++number)
     if (contains(text, line))
       return fmt::format(" <a href=\"{}\">node{}.console, line {}</a>",
-                         href(fmt::format("{}/node{}.console", c.folder(), node)), node, number);
+                         percent_encode_path(fmt::format("{}/node{}.console", c.folder(), node)), node,
+                         number);
   return "";
 }
 
-std::string story_html(const CaseResult& c, const std::vector<Event>& events,
-                       const std::optional<CaseSummaryEntry>& problem, const ReportExtras& extras) {
+std::string case_summary_html(const CaseResult& c, const std::vector<Event>& events,
+                              const std::optional<CaseSummaryEntry>& problem, const ReportExtras& extras) {
   const auto at = [&](TimePoint t) { return fmt::format("{:+.1f} s", to_seconds(t - c.started)); };
   std::string out = "<dl class=\"story\">";
-  if (!c.guards.empty()) out += "<dt>Guards</dt><dd>" + html(c.guards) + "</dd>";
+  if (!c.guards.empty()) out += "<dt>Guards</dt><dd>" + escape_html(c.guards) + "</dd>";
   if (problem)
     out += fmt::format("<dt class=\"late\">First problem</dt><dd><b>{}</b> {}{}</dd>", at(problem->at),
-                       html(problem->text), console_link(c, extras, problem->node, problem->line));
+                       escape_html(problem->text),
+                       console_link(c, extras, problem->node, problem->console_line));
   const std::vector<CaseSummaryEntry> actions = case_actions(events);
   if (!actions.empty()) {
     out += "<dt>Actions</dt><dd>";
-    for (size_t i = 0; i < std::min(actions.size(), max_actions); ++i)
-      out += fmt::format("<span class=\"at\">{}</span> {}<br>", at(actions[i].at), html(actions[i].text));
-    if (actions.size() > max_actions)
+    for (size_t i = 0; i < std::min(actions.size(), kMaxCaseActionsShown); ++i)
+      out +=
+          fmt::format("<span class=\"at\">{}</span> {}<br>", at(actions[i].at), escape_html(actions[i].text));
+    if (actions.size() > kMaxCaseActionsShown)
       out += fmt::format("<span class=\"soft\">and {} more, in the timeline</span>",
-                         actions.size() - max_actions);
+                         actions.size() - kMaxCaseActionsShown);
     out += "</dd>";
   }
   if (c.verdict == Verdict::skip) return out + "</dl>\n";
   if (!c.kernels.empty()) {
-    out += "<dt>Kernels</dt><dd>" + html(c.flavour);
-    for (const auto& [node, kernel] : c.kernels) out += fmt::format(", node{}: {}", node, html(kernel));
+    out += "<dt>Kernels</dt><dd>" + escape_html(c.flavour);
+    for (const auto& [node, kernel] : c.kernels)
+      out += fmt::format(", node{}: {}", node, escape_html(kernel));
     out += "</dd>";
   }
   if (c.cluster)
-    out += fmt::format("<dt>Cluster</dt><dd>{}, kernel {}</dd>", html(c.cluster->text()), html(c.flavour));
-  if (!c.kernel_description.empty()) out += "<dt>Kernel</dt><dd>" + html(c.kernel_description) + "</dd>";
+    out += fmt::format("<dt>Cluster</dt><dd>{}, kernel {}</dd>", escape_html(c.cluster->text()),
+                       escape_html(c.flavour));
+  if (!c.kernel_description.empty())
+    out += "<dt>Kernel</dt><dd>" + escape_html(c.kernel_description) + "</dd>";
   if (c.cluster && c.cluster->nodes > 0 && c.cluster->other_stack.empty() && !c.cluster->stack_name.empty())
-    out += "<dt>Stack</dt><dd>ocfs2 on " + html(c.cluster->stack_name) + "</dd>";
+    out += "<dt>Stack</dt><dd>ocfs2 on " + escape_html(c.cluster->stack_name) + "</dd>";
   if (!c.checkpoint.empty())
-    out += fmt::format("<dt>Nodes</dt><dd>from checkpoint <code>{}</code></dd>", html(c.checkpoint));
+    out += fmt::format("<dt>Nodes</dt><dd>from checkpoint <code>{}</code></dd>", escape_html(c.checkpoint));
   if (c.failed()) out += fmt::format("<dt>Seed</dt><dd><code>--seed {}</code></dd>", c.seed);
   out += "<dt>Expected</dt><dd>";
-  for (const std::string& text : case_expectations(c, events)) out += html(text) + "<br>";
+  for (const std::string& text : case_expectations(c, events)) out += escape_html(text) + "<br>";
   return out + "</dd></dl>\n";
 }
 
@@ -147,7 +156,8 @@ std::string audits_html(const std::vector<AuditResult>& audits) {
     const bool plain = a.outcome == AuditResult::Outcome::fail || a.outcome == AuditResult::Outcome::skip;
     out += fmt::format(
         "<tr><td><span class=\"badge {}\">{}</span></td><td>{}</td><td class=\"soft\">{}</td></tr>\n",
-        plain ? name_of(a.outcome) : "pass", name_of(a.outcome), html(a.name), html(one_line(text, 600)));
+        plain ? name_of(a.outcome) : "pass", name_of(a.outcome), escape_html(a.name),
+        escape_html(to_truncated_line(text, 600)));
   }
   return out + "</table>\n";
 }
@@ -156,49 +166,52 @@ std::string messages_html(const CaseResult& c) {
   std::string out;
   for (const Finding& m : c.messages) {
     out += "<div class=\"message\">";
-    if (!m.place().empty()) out += "<div class=\"place\"><code>" + html(m.place()) + "</code></div>";
-    out += "<pre>" + html(strip_terminal(m.text)) + "</pre></div>\n";
+    if (!m.place().empty()) out += "<div class=\"place\"><code>" + escape_html(m.place()) + "</code></div>";
+    out += "<pre>" + escape_html(strip_terminal_escapes(m.text)) + "</pre></div>\n";
   }
   for (const Finding& warning : c.warnings)
-    out += "<div class=\"message\"><pre>Warning: " + html(strip_terminal(warning.text)) + "</pre></div>\n";
+    out += "<div class=\"message\"><pre>Warning: " + escape_html(strip_terminal_escapes(warning.text)) +
+           "</pre></div>\n";
   for (const std::string& reason : c.retry_reasons)
-    out += "<p class=\"soft\">An earlier attempt was discarded: " + html(reason) + "</p>\n";
+    out += "<p class=\"soft\">An earlier attempt was discarded: " + escape_html(reason) + "</p>\n";
   return out;
 }
 
-std::string kernel_html(const CaseResult& c, const ReportExtras& extras) {
+std::string case_kernel_reports_html(const CaseResult& c, const ReportExtras& extras) {
   if (c.kernel_reports.empty()) return "";
   const CaseKernelReport& first = c.kernel_reports.front();
-  std::string out =
-      fmt::format("<h3>First kernel report: node{}, {}, {:+.3f} s{}</h3>", first.node, html(first.kind),
-                  to_seconds(first.at - c.started), console_link(c, extras, first.node, first_line(first)));
-  const std::string text = strip_terminal(first.text.empty() ? first.title : first.text);
-  const std::string shown = head(text, max_report_lines);
-  out += "<pre class=\"kernel\">" + html(shown) + "</pre>\n";
+  std::string out = fmt::format("<h3>First kernel report: node{}, {}, {:+.3f} s{}</h3>", first.node,
+                                escape_html(first.kind), to_seconds(first.at - c.started),
+                                console_link(c, extras, first.node, first_line(first)));
+  const std::string text = strip_terminal_escapes(first.text.empty() ? first.title : first.text);
+  const std::string shown = head(text, kMaxKernelReportLinesShown);
+  out += "<pre class=\"kernel\">" + escape_html(shown) + "</pre>\n";
   if (shown.size() < text.size())
     out += "<p class=\"soft\">Truncated; the rest is in the node's dmesg.</p>\n";
   if (c.kernel_reports.size() > 1) {
     out += fmt::format("<details><summary class=\"soft\">{} more kernel reports</summary><ul>",
                        c.kernel_reports.size() - 1);
     for (size_t i = 1; i < c.kernel_reports.size(); ++i)
-      out += fmt::format("<li>node{}, {:+.3f} s: {}</li>", c.kernel_reports[i].node,
-                         to_seconds(c.kernel_reports[i].at - c.started), html(c.kernel_reports[i].title));
+      out +=
+          fmt::format("<li>node{}, {:+.3f} s: {}</li>", c.kernel_reports[i].node,
+                      to_seconds(c.kernel_reports[i].at - c.started), escape_html(c.kernel_reports[i].title));
     out += "</ul></details>\n";
   }
   return out;
 }
 
-std::string console_html(const CaseResult& c) {
+std::string console_tail_html(const CaseResult& c) {
   if (!c.failed() || c.console_tail.empty()) return "";
   return R"(<details><summary class="soft">Last console lines</summary><pre class="kernel">)" +
-         html(tail(strip_terminal(c.console_tail), max_console_lines)) + "</pre></details>\n";
+         escape_html(tail(strip_terminal_escapes(c.console_tail), kMaxConsoleLinesShown)) +
+         "</pre></details>\n";
 }
 
-std::string files_html(const CaseResult& c) {
+std::string artefact_links_html(const CaseResult& c) {
   if (c.artefacts.empty()) return "";
   std::string out = "<h3>Files</h3><ul class=\"files\">";
   for (const Artefact& a : c.artefacts)
-    out += fmt::format("<li><a href=\"{}\">{}</a></li>", href(a.path), html(a.label));
+    out += fmt::format("<li><a href=\"{}\">{}</a></li>", percent_encode_path(a.path), escape_html(a.label));
   out += "</ul>\n";
   if (std::any_of(c.artefacts.begin(), c.artefacts.end(),
                   [](const Artefact& a) { return a.label == "bundle"; }))
@@ -210,44 +223,45 @@ std::string files_html(const CaseResult& c) {
 
 }  // namespace
 
-std::string badge_html(const CaseResult& c) {
+std::string verdict_badge_html(const CaseResult& c) {
   if (c.failed_as_expected()) return "<span class=\"badge skip\">expected</span>";
   return fmt::format("<span class=\"badge {0}\">{0}</span>", name_of(c.verdict));
 }
 
-std::string anchor_of(const CaseResult& c) {
+std::string html_anchor_of(const CaseResult& c) {
   const std::string folder = c.folder().substr(c.folder().rfind('/') + 1);
-  return is_test(c) && c.verdict == Verdict::fail ? folder + c.name.substr(c.name.find('/')) : folder;
+  return is_external_suite_test(c) && c.verdict == Verdict::fail ? folder + c.name.substr(c.name.find('/'))
+                                                                 : folder;
 }
 
-std::string test_html(const CaseResult& c) {
+std::string external_suite_test_html(const CaseResult& c) {
   if (c.verdict != Verdict::fail) return {};
   return fmt::format("<details class=\"case{}\" id=\"{}\"{}><summary>{}<b>{}</b></summary>\n{}</details>\n",
-                     c.failed() ? "" : " quiet", html(anchor_of(c)), c.failed() ? " open" : "", badge_html(c),
-                     html(display_name(c)), messages_html(c));
+                     c.failed() ? "" : " quiet", escape_html(html_anchor_of(c)), c.failed() ? " open" : "",
+                     verdict_badge_html(c), escape_html(display_name(c)), messages_html(c));
 }
 
 std::string case_html(const CaseResult& c, const std::vector<Event>& events, const std::vector<Span>& spans,
                       const ReportExtras& extras) {
   TimelineData view;
-  view.shown = timeline_events(c, events);
-  view.spans = spans;
-  if (const auto beats = extras.beats.find(c.folder()); beats != extras.beats.end())
-    view.beats = beats->second;
+  view.shown_events = timeline_events(c, events);
+  view.state_spans = spans;
+  if (const auto beats = extras.heartbeats.find(c.folder()); beats != extras.heartbeats.end())
+    view.heartbeats = beats->second;
   const std::optional<CaseSummaryEntry> problem = first_problem(c, events);
-  if (problem) view.first_problem = problem->at;
+  if (problem) view.first_problem_time = problem->at;
   std::string out =
       fmt::format(R"(<details class="case{}" id="{}"{}><summary>{}<b>{}</b>)", c.failed() ? "" : " quiet",
-                  html(anchor_of(c)), c.failed() || !c.warnings.empty() ? " open" : "", badge_html(c),
-                  html(display_name(c)));
+                  escape_html(html_anchor_of(c)), c.failed() || !c.warnings.empty() ? " open" : "",
+                  verdict_badge_html(c), escape_html(display_name(c)));
   if (!c.warnings.empty()) out += "<span class=\"tag\">warning</span>";
   if (c.failed() && c.failure != FailureClass::none)
     out += fmt::format("<span class=\"tag\">{}</span>", name_of(c.failure));
   out += fmt::format("<span class=\"soft num\">{}</span></summary>\n",
                      c.verdict == Verdict::skip ? "" : human(c.duration()));
-  out += story_html(c, events, problem, extras) + messages_html(c) + kernel_html(c, extras) +
-         intervals_html(c.intervals) + timeline_html(c, events, view) + audits_html(c.audits) +
-         console_html(c) + files_html(c);
+  out += case_summary_html(c, events, problem, extras) + messages_html(c) +
+         case_kernel_reports_html(c, extras) + intervals_html(c.intervals) + timeline_html(c, events, view) +
+         audits_html(c.audits) + console_tail_html(c) + artefact_links_html(c);
   return out + "</details>\n";
 }
 

@@ -13,11 +13,11 @@
 namespace o2lab {
 
 /// Returns a "<span class=badge ...>" element with the verdict.
-std::string badge_html(const CaseResult& result);
+std::string verdict_badge_html(const CaseResult& result);
 
 /// Returns the HTML id of a case, for links of the form "index.html#ID". The id is the full name, followed by
 /// ".2" and so on for repetitions.
-std::string anchor_of(const CaseResult& result);
+std::string html_anchor_of(const CaseResult& result);
 
 /// Returns the HTML section of one case, which is collapsed unless the case failed or has warnings. `events`
 /// are the events of the case, with timestamps on the host's clock.
@@ -26,6 +26,6 @@ std::string case_html(const CaseResult& result, const std::vector<Event>& events
 
 /// Returns the HTML section for one test of an external test suite if the test failed, otherwise an empty
 /// string. Links to a test without a section lead to the section of the suite's case.
-std::string test_html(const CaseResult& test);
+std::string external_suite_test_html(const CaseResult& test);
 
 }  // namespace o2lab

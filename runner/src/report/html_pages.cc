@@ -86,22 +86,23 @@ std::string html_page_begin(const std::string& title, const RunResult& run) {
 <title>{} - o2lab {}</title>
 <style>{}</style></head><body>
 {})",
-      title, html(run.id), html_style, timeline_symbols());
+      title, escape_html(run.id), html_style, timeline_svg_symbol_defs());
 }
 
 std::string html_page_end() {
   return fmt::format("<script>{}{}</script></body></html>\n", html_script, html_timeline_script);
 }
 
-CaseSections::CaseSections(const RunResult& run, const std::vector<CaseEvents>& case_events,
-                           const ReportExtras& extras, const OverflowPages& overflow_pages) {
+PaginatedCaseSections::PaginatedCaseSections(const RunResult& run, const std::vector<CaseEvents>& case_events,
+                                             const ReportExtras& extras,
+                                             const OverflowPageWriter& overflow_pages) {
   size_t number = 1;
   std::string sections;
   const auto end_page = [&](bool is_last) {
     const std::string body =
         legend_html() + std::exchange(sections, {}) + (is_last ? "" : next_page_html(number));
     if (number == 1) {
-      first_page_ = "<h2>Case by case</h2>\n" + body;
+      first_page_html_ = "<h2>Case by case</h2>\n" + body;
       return;
     }
     const std::string title = fmt::format("Case by case, page {}", number);
@@ -116,22 +117,25 @@ CaseSections::CaseSections(const RunResult& run, const std::vector<CaseEvents>& 
       if (c.failed() != failed) continue;
       const std::vector<Event> events = case_events[i].read();
       const std::string section =
-          is_test(c) ? test_html(c) : case_html(c, events, spans_of(events, c.started, c.ended), extras);
+          is_external_suite_test(c)
+              ? external_suite_test_html(c)
+              : case_html(c, events, build_time_spans(events, c.started, c.ended), extras);
       if (section.empty()) continue;
-      if (!sections.empty() && sections.size() + section.size() > overflow_pages.max_bytes) {
+      if (!sections.empty() && sections.size() + section.size() > overflow_pages.max_page_bytes) {
         end_page(false);
         ++number;
       }
       sections += section;
-      pages_.emplace(anchor_of(c), number);
+      page_number_by_anchor_.emplace(html_anchor_of(c), number);
     }
   if (!run.cases.empty()) end_page(true);
 }
 
-std::string CaseSections::link_to(const CaseResult& result) const {
-  const std::string anchor = anchor_of(result);
-  const auto page = pages_.find(anchor);
-  return (page == pages_.end() || page->second == 1 ? "" : html_page_name(page->second)) + "#" + href(anchor);
+std::string PaginatedCaseSections::link_to(const CaseResult& result) const {
+  const std::string anchor = html_anchor_of(result);
+  const auto page = page_number_by_anchor_.find(anchor);
+  return (page == page_number_by_anchor_.end() || page->second == 1 ? "" : html_page_name(page->second)) +
+         "#" + percent_encode_path(anchor);
 }
 
 }  // namespace o2lab

@@ -17,20 +17,20 @@ std::string html_page_end();
 
 /// Renders the HTML section of each case, failed cases first, and splits the sections into pages. The
 /// constructor writes the second and later pages. The caller embeds the first page in index.html.
-class CaseSections {
+class PaginatedCaseSections {
  public:
-  CaseSections(const RunResult& run, const std::vector<CaseEvents>& case_events, const ReportExtras& extras,
-               const OverflowPages& overflow_pages);
+  PaginatedCaseSections(const RunResult& run, const std::vector<CaseEvents>& case_events,
+                        const ReportExtras& extras, const OverflowPageWriter& overflow_pages);
 
   /// Returns the sections for index.html, with their heading.
-  const std::string& first_page() const { return first_page_; }
+  const std::string& first_page_html() const { return first_page_html_; }
   /// Returns the URL of the section of a case, relative to index.html.
   std::string link_to(const CaseResult& result) const;
 
  private:
-  std::string first_page_;
+  std::string first_page_html_;
   /// number of the page that holds each case's section, keyed by HTML anchor
-  std::map<std::string, size_t> pages_;
+  std::map<std::string, size_t> page_number_by_anchor_;
 };
 
 }  // namespace o2lab

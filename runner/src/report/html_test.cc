@@ -31,20 +31,20 @@ bool well_formed(const std::string& xml) {
 
 TimelineData view_of(std::vector<Event> shown) {
   TimelineData view;
-  view.shown = std::move(shown);
+  view.shown_events = std::move(shown);
   return view;
 }
 
 std::string example_page() {
-  return index_html(example_run(), split_events(example_run(), example_events()));
+  return index_html(example_run(), split_events_by_case(example_run(), example_events()));
 }
 
 TEST(Html, CasesThatDoNotFitGoToFurtherPages) {
   const RunResult run = example_run();
   std::map<std::string, std::string> pages;
-  const OverflowPages further{1,
-                              [&](const std::string& name, const std::string& text) { pages[name] = text; }};
-  const std::string index = index_html(run, split_events(run, example_events()), {}, further);
+  const OverflowPageWriter further{
+      1, [&](const std::string& name, const std::string& text) { pages[name] = text; }};
+  const std::string index = index_html(run, split_events_by_case(run, example_events()), {}, further);
   EXPECT_EQ(times(index, "<details class=\"case\""), 1U) << "a failed case comes first";
   EXPECT_EQ(pages.size(), run.cases.size() - 1);
   for (const auto& [name, page] : pages) {
@@ -74,7 +74,7 @@ TEST(Html, ExplainsLabTimeAndListsTheHostLineByLine) {
 TEST(Html, HeadingOfAComparisonIsItsSummary) {
   RunResult run = example_run();
   run.statistics = {{"comparisons", nlohmann::json::array()}, {"answer", {"A.B fails on <a>", "A.C too"}}};
-  const std::string page = index_html(run, split_events(run, {}), {});
+  const std::string page = index_html(run, split_events_by_case(run, {}), {});
   EXPECT_THAT(page, HasSubstr("<h1>A.B fails on &lt;a&gt;</h1>"));
   EXPECT_THAT(page, HasSubstr("<p>A.C too</p>"));
 }
@@ -95,7 +95,7 @@ TEST(Html, ShowsAuditsWithFindings) {
   run.cases[0].audits = {
       {"no_write_after_fence", Outcome::expected, "812 writes", {"node2 <wrote> late"}, 1ms},
       {"views_agree", Outcome::skip, "the case had failed before", {}, 0ms}};
-  const std::string page = index_html(run, split_events(run, {}));
+  const std::string page = index_html(run, split_events_by_case(run, {}));
   EXPECT_THAT(
       page,
       HasSubstr(
@@ -109,11 +109,11 @@ TEST(Html, LinksToTheConsoleLine) {
   ReportExtras extras;
   const TemporaryDir dir(testing::TempDir());
   fs::create_directories(dir.path() / folder);
-  read_case_files(run, dir.path(), extras);
+  collect_heartbeats_and_console_logs(run, dir.path(), extras);
   // Written afterwards: consoles are searched, not kept in memory.
   write_file(dir.path() / folder / "node1.console", "booted\nmore\nWARNING: inconsistent lock state\n");
   write_file(dir.path() / folder / "node3.console", "WARNING: inconsistent lock state\n");
-  const std::string page = index_html(run, split_events(run, example_events()), extras);
+  const std::string page = index_html(run, split_events_by_case(run, example_events()), extras);
   EXPECT_THAT(page, HasSubstr("node1: WARNING: inconsistent lock state <a href=\"" + folder +
                               "/node1.console\">node1.console, line 3</a></dd>"));
   EXPECT_THAT(page,
@@ -124,23 +124,24 @@ TEST(Html, LinksToTheConsoleLine) {
 TEST(Html, WarnsThatABundleRunsItsProgram) {
   RunResult run = example_run();
   run.cases[2].artefacts.push_back({"bundle", "bundle.tar.zst"});
-  EXPECT_THAT(index_html(run, split_events(run, {})), HasSubstr("runs the program in the bundle"));
+  EXPECT_THAT(index_html(run, split_events_by_case(run, {})), HasSubstr("runs the program in the bundle"));
 }
 
 TEST(Html, ShowsTimeoutsOfACase) {
   RunResult run = example_run();
   run.cases[0].cluster = cluster_settings(Topology(), 3);
   EXPECT_THAT(
-      index_html(run, split_events(run, {})),
+      index_html(run, split_events_by_case(run, {})),
       HasSubstr(
           "<dt>Cluster</dt><dd>three-node, 3 nodes, disk mode, dead after 4 samples of 2 s, o2net idle 4 s, keepalive 1 s, reconnect 1 s, kernel lab</dd>"));
 }
 
 TEST(Html, SeparatesTimesByTimeouts) {
-  std::vector<Timing> now = {{"detect", "A.B", 8, "threshold 4, idle 4 s"},
-                             {"detect", "A.C", 9, "threshold 4, idle 4 s"},
-                             {"detect", "A.B", 62, "threshold 31, idle 30 s"}};
-  const std::string page = distributions_html(now, {{"detect", "A.B", 64, "threshold 31, idle 30 s"}});
+  std::vector<ReactionTime> now = {{"detect", "A.B", 8, "threshold 4, idle 4 s"},
+                                   {"detect", "A.C", 9, "threshold 4, idle 4 s"},
+                                   {"detect", "A.B", 62, "threshold 31, idle 30 s"}};
+  const std::string page =
+      reaction_time_distributions_html(now, {{"detect", "A.B", 64, "threshold 31, idle 30 s"}});
   EXPECT_EQ(times(page, "<svg"), 2U);
   EXPECT_THAT(page, HasSubstr("<b>Detect</b> threshold 4, idle 4 s<br>"));
   EXPECT_THAT(page,
@@ -190,23 +191,23 @@ TEST(Html, BigRunStaysSmall) {
                               {"guest_s", k * 0.01}}});
     run.cases.push_back(c);
   }
-  const std::string page = index_html(run, split_events(run, events));
+  const std::string page = index_html(run, split_events_by_case(run, events));
   EXPECT_LT(page.size(), 5'000'000U);
   EXPECT_THAT(page, HasSubstr("The 180 most important of 1100 events"));
 }
 
 TEST(Html, HeadlinesOfOtherOutcomes) {
   RunResult run;
-  EXPECT_THAT(index_html(run, split_events(run, {})), HasSubstr("<h1>Nothing ran</h1>"));
+  EXPECT_THAT(index_html(run, split_events_by_case(run, {})), HasSubstr("<h1>Nothing ran</h1>"));
   run.cases = {example_run().cases[0]};
-  EXPECT_THAT(index_html(run, split_events(run, {})), HasSubstr("<h1>The only case passed</h1>"));
+  EXPECT_THAT(index_html(run, split_events_by_case(run, {})), HasSubstr("<h1>The only case passed</h1>"));
   run.cases.push_back(example_run().cases[4]);
-  EXPECT_THAT(index_html(run, split_events(run, {})), HasSubstr("<h1>All 2 cases passed</h1>"));
+  EXPECT_THAT(index_html(run, split_events_by_case(run, {})), HasSubstr("<h1>All 2 cases passed</h1>"));
   CaseResult known = example_run().cases[0];
   known.verdict = Verdict::fail;
   known.expected = "loses a race (https://example.org/1)";
   run.cases = {known};
-  EXPECT_THAT(index_html(run, split_events(run, {})), HasSubstr("<h1>1 case as expected</h1>"));
+  EXPECT_THAT(index_html(run, split_events_by_case(run, {})), HasSubstr("<h1>1 case as expected</h1>"));
 }
 
 TEST(Svg, IntervalDrawsBarBandAndBounds) {
@@ -255,16 +256,18 @@ TEST(Svg, CaseWithoutDurationHasATimeline) {
 }
 
 TEST(Svg, MarksEventsByKind) {
-  const auto mark = [](const char* source, const char* kind) { return mark_of(Event{{}, 1, source, kind}); };
-  EXPECT_EQ(mark("fault", "pause_disk"), Mark::fault);
-  EXPECT_EQ(mark("console", "panic"), Mark::bad);
-  EXPECT_EQ(mark("trace", "fence"), Mark::bad);
-  EXPECT_EQ(mark("trace", "umount"), Mark::info);
-  EXPECT_EQ(mark("trace", "o2hb_beat"), Mark::hidden);
-  EXPECT_EQ(mark("trace", "mount"), Mark::good);
-  EXPECT_EQ(mark("trace", "node_up"), Mark::good);
-  EXPECT_EQ(mark("case", "step"), Mark::step);
-  EXPECT_EQ(mark("ssh", "command"), Mark::hidden);
+  const auto mark = [](const char* source, const char* kind) {
+    return timeline_symbol_of(Event{{}, 1, source, kind});
+  };
+  EXPECT_EQ(mark("fault", "pause_disk"), TimelineSymbol::fault);
+  EXPECT_EQ(mark("console", "panic"), TimelineSymbol::bad);
+  EXPECT_EQ(mark("trace", "fence"), TimelineSymbol::bad);
+  EXPECT_EQ(mark("trace", "umount"), TimelineSymbol::info);
+  EXPECT_EQ(mark("trace", "o2hb_beat"), TimelineSymbol::hidden);
+  EXPECT_EQ(mark("trace", "mount"), TimelineSymbol::good);
+  EXPECT_EQ(mark("trace", "node_up"), TimelineSymbol::good);
+  EXPECT_EQ(mark("case", "step"), TimelineSymbol::step);
+  EXPECT_EQ(mark("ssh", "command"), TimelineSymbol::hidden);
 }
 
 }  // namespace html_test

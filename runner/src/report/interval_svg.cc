@@ -21,7 +21,7 @@ std::string interval_svg(const Interval& interval) {
 
   std::string out = fmt::format(
       R"(<svg class="bar" viewBox="0 0 {0} 20" width="{0}" height="20" role="img" aria-label="{1}">)", width,
-      html(interval.name));
+      escape_html(interval.name));
   out += fmt::format(R"(<rect class="rail" x="0" y="8" width="{}" height="4"/>)", width);
   if (interval.lower || interval.upper)
     out += fmt::format(R"(<rect class="band" x="{:.1f}" y="3" width="{:.1f}" height="14"/>)", lower * scale,

@@ -19,11 +19,11 @@ namespace o2lab {
 
 using nlohmann::json;
 
-void to_json(json& out, const TypedCommand& command_line) {
-  out = {{"args", command_line.args}, {"dir", command_line.dir}, {"command", command_line.command}};
+void to_json(json& out, const OriginalCommandLine& command_line) {
+  out = {{"args", command_line.args}, {"dir", command_line.working_dir}, {"command", command_line.command}};
 }
 
-void from_json(const json& in, TypedCommand& command_line) {
+void from_json(const json& in, OriginalCommandLine& command_line) {
   command_line = {in.at("args"), in.at("dir"), in.at("command")};
 }
 
@@ -31,15 +31,16 @@ namespace {
 
 json json_of(const RunRequest& request) {
   json out{{"args", request.args},
-           {"dir", request.dir},
+           {"dir", request.working_dir},
            {"shard", {request.shard.index, request.shard.total}},
            {"cases", request.cases},
-           {"kernels", request.kernels},
-           {"image", request.image},
-           {"plan", request.plan},
-           {"leg", request.leg}};
-  if (request.typed) out["typed"] = *request.typed;
-  if (request.gtest) out["gtest"] = {{"filter", request.gtest->filter}, {"repeat", request.gtest->repeat}};
+           {"kernels", request.kernel_hashes},
+           {"image", request.image_hash},
+           {"plan", request.nightly_plan_id},
+           {"leg", request.plan_leg_name}};
+  if (request.original_command) out["typed"] = *request.original_command;
+  if (request.gtest_selection)
+    out["gtest"] = {{"filter", request.gtest_selection->filter}, {"repeat", request.gtest_selection->repeat}};
   return out;
 }
 
@@ -54,7 +55,7 @@ RunRequest request_from_json(const json& in) {
           in.at("image"),
           in.at("plan"),
           in.at("leg"),
-          in.contains("typed") ? std::optional<TypedCommand>(in.at("typed")) : std::nullopt,
+          in.contains("typed") ? std::optional<OriginalCommandLine>(in.at("typed")) : std::nullopt,
           gtest};
 }
 
@@ -89,13 +90,13 @@ Journal::Journal(const fs::path& run_dir, const RunRequest& request, const RunRe
     : run_dir_(run_dir), request_(request), run_(run) {
   run_.cases.clear();
   append({{"asked", json_of(request)}, {"run", run_}});
-  add_start(0);
+  begin_session(0);
 }
 
 Journal Journal::read(const fs::path& run_dir) {
   Journal out;
   out.run_dir_ = run_dir;
-  const fs::path file = run_dir / name;
+  const fs::path file = run_dir / kFileName;
   std::ifstream in = open_journal(file);
   ReadState state;
   bool first = true;
@@ -124,19 +125,19 @@ Journal Journal::read(const fs::path& run_dir) {
 }
 
 RunRequest Journal::read_request(const fs::path& run_dir) {
-  std::ifstream in = open_journal(run_dir / name);
+  std::ifstream in = open_journal(run_dir / kFileName);
   std::string text;
   std::getline(in, text);
   try {
     return request_from_json(json::parse(text).at("asked"));
   } catch (const json::exception& cause) {
-    fail_invalid_journal(run_dir / name, cause);
+    fail_invalid_journal(run_dir / kFileName, cause);
   }
 }
 
 bool Journal::is_unfinished(const fs::path& run_dir) {
   constexpr std::streamoff kTailBytes = 256;  // longer than the line that end() writes
-  std::ifstream in(run_dir / name, std::ios::ate);
+  std::ifstream in(run_dir / kFileName, std::ios::ate);
   if (!in) return false;
   in.seekg(std::max<std::streamoff>(in.tellg() - kTailBytes, 0));
   std::string last;
@@ -145,8 +146,8 @@ bool Journal::is_unfinished(const fs::path& run_dir) {
 }
 
 void Journal::read_line(const json& line, ReadState& state) {
-  ended_ = line.contains("ended");
-  if (ended_) {
+  run_finished_ = line.contains("ended");
+  if (run_finished_) {
     // The resumed run finished without repeating the trials that had no verdict before the resume, which can
     // happen with --until-confident. Drop the results of those trials.
     for (const auto& [full_name, indices] : std::exchange(state.earlier, {}))
@@ -163,10 +164,10 @@ void Journal::read_line(const json& line, ReadState& state) {
 
 void Journal::read_result(CaseResult result, ReadState& state) {
   const Duration clock = clock_difference(sessions_.back().wall_offset, run_.wall_offset);
-  shift(result, clock);
-  set_file_clock(run_, result.folder(), clock);
+  shift_timestamps(result, clock);
+  set_file_clock_offset(run_, result.folder(), clock);
   const std::string full_name = result.full_name();
-  discarded_[full_name] += result.attempts - 1;
+  discarded_attempts_by_case_[full_name] += result.attempts - 1;
   // A result replaces a result without a verdict from before the resume if both belong to the same repetition
   // of the case. The seed identifies the repetition. A seed of 0 matches any repetition: skipped cases have
   // no seed, and older o2lab versions recorded none when a worker died.
@@ -183,14 +184,14 @@ void Journal::read_result(CaseResult result, ReadState& state) {
   run_.cases.push_back(std::move(result));
 }
 
-void Journal::add_start(int first_lab) {
-  lock_ = UniqueFd(::open((run_dir_ / name).c_str(), O_RDWR | O_CLOEXEC));
-  if (!lock_) fail_errno(fmt::format("open {}", (run_dir_ / name).native()));
-  if (::flock(lock_.get(), LOCK_EX | LOCK_NB) != 0)
+void Journal::begin_session(int first_lab) {
+  file_lock_ = UniqueFd(::open((run_dir_ / kFileName).c_str(), O_RDWR | O_CLOEXEC));
+  if (!file_lock_) fail_errno(fmt::format("open {}", (run_dir_ / kFileName).native()));
+  if (::flock(file_lock_.get(), LOCK_EX | LOCK_NB) != 0)
     fail(ErrorKind::environment,
          "{}: another o2lab process is still executing this run: wait for that process to finish, or stop it",
          run_dir_.native());
-  drop_partial_line(run_dir_ / name);
+  drop_partial_line(run_dir_ / kFileName);
   sessions_.push_back({first_lab, wall_offset_ns()});
   append({{"sitting",
            {{"first_lab", first_lab},
@@ -202,12 +203,12 @@ void Journal::add(const CaseResult& result) {
   if (!run_dir_.empty()) append({{"case", result}});
 }
 
-void Journal::end() {
+void Journal::mark_run_finished() {
   if (!run_dir_.empty()) append({{"ended", wall_time(Clock::now())}});
 }
 
 void Journal::append(const json& line) {
-  const fs::path file = run_dir_ / name;
+  const fs::path file = run_dir_ / kFileName;
   const std::string text = json_text(line) + "\n";
   const UniqueFd fd(::open(file.c_str(), O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC, 0644));
   if (!fd) fail_errno(fmt::format("write {}", file.native()));
@@ -223,9 +224,9 @@ void Journal::append(const json& line) {
   fail_errno(fmt::format("write {}", file.native()));
 }
 
-int Journal::next_lab() const {
+int Journal::next_lab_number() const {
   int highest = 0;
-  for (const Start& one : sessions_) highest = std::max(highest, one.first_lab);
+  for (const Session& one : sessions_) highest = std::max(highest, one.first_lab);
   for (const CaseResult& one : run_.cases) highest = std::max(highest, one.lab);
   for (const auto& [lab, file] : lab_event_files(run_dir_)) highest = std::max(highest, lab);
   return highest + 1;
@@ -233,12 +234,12 @@ int Journal::next_lab() const {
 
 Duration Journal::clock_offset_of_lab(int lab) const {
   int64_t offset = run_.wall_offset;
-  for (const Start& one : sessions_)
+  for (const Session& one : sessions_)
     if (one.first_lab <= lab) offset = one.wall_offset;
   return clock_difference(offset, run_.wall_offset);
 }
 
-int Journal::aborted_attempts(const std::string& full_name) const {
+int Journal::count_crashed_attempts(const std::string& full_name) const {
   const fs::path first = run_dir_ / case_dir_name(full_name);
   int out = 0;
   fs::path dir = first;
@@ -246,7 +247,9 @@ int Journal::aborted_attempts(const std::string& full_name) const {
     if (!fs::exists(dir / "verdict.json")) ++out;
   // Attempts that were retried after an infrastructure error also leave a directory without verdict.json.
   // Subtract them, because no crash ended them.
-  if (const auto known = discarded_.find(full_name); known != discarded_.end()) out -= known->second;
+  if (const auto known = discarded_attempts_by_case_.find(full_name);
+      known != discarded_attempts_by_case_.end())
+    out -= known->second;
   return std::max(out, 0);
 }
 

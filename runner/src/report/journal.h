@@ -14,14 +14,14 @@
 namespace o2lab {
 
 /// The command as the user typed it. It is recorded only if the cases run on another host (--connect).
-struct TypedCommand {
+struct OriginalCommandLine {
   std::vector<std::string> args;  ///< command line without the program name
-  std::string dir;
+  std::string working_dir;
   std::string command;  ///< shell command that reruns the run with the same options
-  bool operator==(const TypedCommand&) const = default;
+  bool operator==(const OriginalCommandLine&) const = default;
 };
-void to_json(nlohmann::json& out, const TypedCommand& command_line);
-void from_json(const nlohmann::json& in, TypedCommand& command_line);
+void to_json(nlohmann::json& out, const OriginalCommandLine& command_line);
+void from_json(const nlohmann::json& in, OriginalCommandLine& command_line);
 
 /// The GoogleTest flags that select what runs. They may come from the environment, so the command line does
 /// not always show them.
@@ -34,17 +34,18 @@ struct GtestSelection {
 /// The parts of a run's command line and environment that are needed to resume the run.
 struct RunRequest {
   std::vector<std::string> args;   ///< command line without the program name; includes --seed
-  std::string dir;                 ///< working directory for relative paths in `args`
+  std::string working_dir;         ///< working directory for relative paths in `args`
   Shard shard;                     ///< from GTEST_SHARD_INDEX and GTEST_TOTAL_SHARDS
   std::vector<std::string> cases;  ///< all selected cases, including those of other shards
   /// The build hash of each kernel that the cases need, keyed by kernel flavour. Kernels that were not built
   /// are left out.
-  std::map<std::string, std::string> kernels;
-  std::string image;                    ///< build hash of the default guest image
-  std::string plan;                     ///< ID of the plan given with --plan; empty if there is none
-  std::string leg;                      ///< name of the plan's leg (kernel and case selection), from --leg
-  std::optional<TypedCommand> typed;    ///< set only if another host started the run with --connect
-  std::optional<GtestSelection> gtest;  ///< nullopt in journals written by older o2lab versions
+  std::map<std::string, std::string> kernel_hashes;
+  std::string image_hash;       ///< build hash of the default guest image
+  std::string nightly_plan_id;  ///< ID of the plan given with --plan; empty if there is none
+  std::string plan_leg_name;    ///< name of the plan's leg (kernel and case selection), from --leg
+  std::optional<OriginalCommandLine>
+      original_command;                           ///< set only if another host started the run with --connect
+  std::optional<GtestSelection> gtest_selection;  ///< nullopt in journals written by older o2lab versions
   bool operator==(const RunRequest&) const = default;
 };
 
@@ -56,7 +57,7 @@ struct RunRequest {
 /// its own clock, because it may run on another boot or host. Each session also uses new lab numbers.
 class Journal {
  public:
-  static constexpr const char* name = "progress.jsonl";
+  static constexpr const char* kFileName = "progress.jsonl";
 
   Journal() = default;  ///< creates a journal that writes nothing
   /// Creates the journal file of a new run. Throws ErrorKind::infra if the file cannot be written.
@@ -74,33 +75,33 @@ class Journal {
   /// Locks the journal and records that this process starts or resumes the run, with labs numbered from
   /// `first_lab`. Throws ErrorKind::environment if another process, on this or another host, is executing the
   /// run.
-  void add_start(int first_lab);
+  void begin_session(int first_lab);
   /// Appends the result of a case, including a skipped case. Throws ErrorKind::infra if the journal cannot be
   /// written.
   void add(const CaseResult& result);
   /// Records in the journal that the run has finished. The caller writes the run's reports afterwards.
-  void end();
+  void mark_run_finished();
 
-  const RunRequest& asked() const { return request_; }
+  const RunRequest& request() const { return request_; }
   /// Returns the run with the results recorded so far. All timestamps use the monotonic clock of the run's
   /// first start. If a trial without a verdict was repeated after a resume, only the later result is
   /// included.
   const RunResult& run() const { return run_; }
   /// Returns whether the last line of the journal records that the run finished.
-  bool ended() const { return ended_; }
-  int starts() const { return static_cast<int>(sessions_.size()); }
+  bool is_run_finished() const { return run_finished_; }
+  int session_count() const { return static_cast<int>(sessions_.size()); }
   /// Returns the first lab number that a resumed run can use. The number is higher than any in the journal or
   /// in the names of the run's events-N.jsonl files.
-  int next_lab() const;
+  int next_lab_number() const;
   /// Returns the offset that converts the timestamps of a lab to the monotonic clock of the run's first
   /// start. The clocks differ if the lab ran after a resume on another boot or host.
   Duration clock_offset_of_lab(int lab) const;
   /// Counts the attempts of the case that were cut off by a crash of the host or the runner. Attempts that
   /// the user interrupted do not count.
-  int aborted_attempts(const std::string& full_name) const;
+  int count_crashed_attempts(const std::string& full_name) const;
 
  private:
-  struct Start {
+  struct Session {
     int first_lab;
     int64_t wall_offset;
   };
@@ -116,13 +117,14 @@ class Journal {
   void read_line(const nlohmann::json& line, ReadState& state);
   void read_result(CaseResult result, ReadState& state);
 
-  UniqueFd lock_;  ///< flock on the journal, held while this process or one of its workers runs
+  UniqueFd file_lock_;  ///< flock on the journal, held while this process or one of its workers runs
   fs::path run_dir_;
   RunRequest request_;
   RunResult run_;
-  bool ended_ = false;
-  std::vector<Start> sessions_;
-  std::map<std::string, int> discarded_;  ///< number of retried attempts, keyed by the full name of the case
+  bool run_finished_ = false;
+  std::vector<Session> sessions_;
+  std::map<std::string, int>
+      discarded_attempts_by_case_;  ///< number of retried attempts, keyed by the full name of the case
 };
 
 }  // namespace o2lab

@@ -9,18 +9,18 @@
 
 namespace o2lab {
 
-std::string dump(const nlohmann::json& value) {
+std::string pretty_json(const nlohmann::json& value) {
   return json_text(value, 2) + "\n";
 }
 
 std::string results_json(const RunResult& run) {
   nlohmann::json out = run;
-  const Counts n = count(run.cases);
+  const VerdictCounts n = count_results(run.cases);
   out["summary"] = {{"passed", n.passed},     {"failed", n.failed},   {"skipped", n.skipped},
-                    {"errors", n.errors},     {"retried", n.retried}, {"expected", n.expected},
+                    {"errors", n.errors},     {"retried", n.retried}, {"expected", n.expected_failures},
                     {"line", summary_line(n)}};
-  out["rates"] = rates_json(repeated_case_rates(run.cases), sampling_of(run));
-  return dump(out);
+  out["rates"] = rates_json(repeated_case_rates(run.cases), stopping_rule_of(run));
+  return pretty_json(out);
 }
 
 std::string run_json(const RunResult& run) {
@@ -28,7 +28,7 @@ std::string run_json(const RunResult& run) {
   head.cases.clear();
   nlohmann::json out = head;
   out.erase("cases");
-  return dump(out);
+  return pretty_json(out);
 }
 
 std::string verdict_json(const CaseResult& result) {
@@ -36,14 +36,14 @@ std::string verdict_json(const CaseResult& result) {
   out.erase("intervals");
   out.erase("console_tail");
   out["case"] = result.full_name();
-  return dump(out);
+  return pretty_json(out);
 }
 
 std::string timing_json(const CaseResult& result) {
-  return dump({{"case", result.full_name()},
-               {"started_ns", to_ns(result.started)},
-               {"ended_ns", to_ns(result.ended)},
-               {"intervals", result.intervals}});
+  return pretty_json({{"case", result.full_name()},
+                      {"started_ns", to_ns(result.started)},
+                      {"ended_ns", to_ns(result.ended)},
+                      {"intervals", result.intervals}});
 }
 
 RunResult read_results(const fs::path& path) {

@@ -23,6 +23,6 @@ std::string timing_json(const CaseResult& result);
 RunResult read_results(const fs::path& path);
 
 /// Formats JSON with indentation and a final newline. Replaces bytes that are not valid UTF-8.
-std::string dump(const nlohmann::json& value);
+std::string pretty_json(const nlohmann::json& value);
 
 }  // namespace o2lab

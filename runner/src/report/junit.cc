@@ -18,11 +18,11 @@ namespace o2lab {
 namespace {
 
 void add_attribute(pugi::xml_node node, const char* name, const std::string& value) {
-  node.append_attribute(name).set_value(xml_chars(value).c_str());
+  node.append_attribute(name).set_value(to_valid_xml_text(value).c_str());
 }
 
 void add_text(pugi::xml_node node, const std::string& value) {
-  node.append_child(pugi::node_pcdata).set_value(xml_chars(strip_terminal(value)).c_str());
+  node.append_child(pugi::node_pcdata).set_value(to_valid_xml_text(strip_terminal_escapes(value)).c_str());
 }
 
 void add_property(pugi::xml_node properties, const char* name, const std::string& value) {
@@ -32,15 +32,15 @@ void add_property(pugi::xml_node properties, const char* name, const std::string
   add_attribute(node, "value", value);
 }
 
-void add_counts(pugi::xml_node node, const std::vector<CaseResult>& cases) {
-  const Counts n = count(cases);
+void add_result_count_attributes(pugi::xml_node node, const std::vector<CaseResult>& cases) {
+  const VerdictCounts n = count_results(cases);
   Duration time{};
   for (const CaseResult& c : cases)
-    if (!is_test(c)) time += c.duration();
+    if (!is_external_suite_test(c)) time += c.duration();
   add_attribute(node, "tests", std::to_string(cases.size()));
   add_attribute(node, "failures", std::to_string(n.failed - n.errors));
   add_attribute(node, "errors", std::to_string(n.errors));
-  add_attribute(node, "skipped", std::to_string(n.skipped + n.expected));
+  add_attribute(node, "skipped", std::to_string(n.skipped + n.expected_failures));
   add_attribute(node, "time", fmt::format("{:.3f}", to_seconds(time)));
 }
 
@@ -104,12 +104,13 @@ void add_case(pugi::xml_node suite, const std::string& classname, const CaseResu
   for (const auto& [key, value] : c.facts) add_property(properties, key.c_str(), fmt::format("{}", value));
 
   if (c.verdict == Verdict::skip) {
-    add_attribute(node.append_child("skipped"), "message", one_line(c.reason(), 1000));
+    add_attribute(node.append_child("skipped"), "message", to_truncated_line(c.reason(), 1000));
   } else if (c.failed_as_expected()) {
-    add_attribute(node.append_child("skipped"), "message", one_line("expected to fail: " + c.expected, 1000));
+    add_attribute(node.append_child("skipped"), "message",
+                  to_truncated_line("expected to fail: " + c.expected, 1000));
   } else if (c.failed()) {
     pugi::xml_node failure = node.append_child(c.verdict == Verdict::error ? "error" : "failure");
-    add_attribute(failure, "message", one_line(c.reason(), 1000));
+    add_attribute(failure, "message", to_truncated_line(c.reason(), 1000));
     add_attribute(failure, "type", name_of(c.failure));
     add_text(failure, failure_text(c));
   }
@@ -120,7 +121,7 @@ void add_case(pugi::xml_node suite, const std::string& classname, const CaseResu
 void add_suite(pugi::xml_node root, const Suite& group, const RunResult& run) {
   pugi::xml_node suite = root.append_child("testsuite");
   add_attribute(suite, "name", group.name);
-  add_counts(suite, group.cases);
+  add_result_count_attributes(suite, group.cases);
   add_attribute(suite, "timestamp", run.wall(group.cases.front().started).substr(0, 19));
   const auto host = run.host.find("name");
   add_attribute(suite, "hostname", host == run.host.end() ? "localhost" : host->second);
@@ -148,13 +149,13 @@ std::string junit_xml(const RunResult& run) {
   add_attribute(declaration, "encoding", "UTF-8");
   pugi::xml_node root = document.append_child("testsuites");
   add_attribute(root, "name", "o2lab " + run.id);
-  const std::optional<Suite> problems = run_problems_suite(run);
+  const std::optional<Suite> problems = run_level_failures_as_suite(run);
   std::vector<CaseResult> all = run.cases;
   if (problems) all.insert(all.end(), problems->cases.begin(), problems->cases.end());
-  add_counts(root, all);
+  add_result_count_attributes(root, all);
 
-  for (const RunLeg& leg : legs_of(run))
-    for (const Suite& group : by_suite(leg)) add_suite(root, group, leg.run);
+  for (const MergedRunLeg& leg : split_into_legs(run))
+    for (const Suite& group : group_cases_by_suite(leg)) add_suite(root, group, leg.run);
   if (problems) add_suite(root, *problems, run);
   std::ostringstream out;
   document.save(out, "  ");

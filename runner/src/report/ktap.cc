@@ -16,21 +16,21 @@ namespace {
 
 /// Converts a name to the description field of a KTAP result line. Replaces '#', which would start a KTAP
 /// directive.
-std::string description(const std::string& name) {
-  std::string out = one_line(name);
+std::string ktap_description(const std::string& name) {
+  std::string out = to_truncated_line(name);
   std::replace(out.begin(), out.end(), '#', '_');
   return out;
 }
 
 void add_diagnostics(std::string& out, const char* indent, const std::string& text) {
-  for (const std::string& line : split_lines(xml_chars(strip_terminal(text))))
+  for (const std::string& line : split_lines(to_valid_xml_text(strip_terminal_escapes(text))))
     if (!line.empty()) out += fmt::format("{}# {}\n", indent, line);
 }
 
-std::string directive(const CaseResult& c) {
-  const std::string reason = one_line(c.reason());
+std::string ktap_directive(const CaseResult& c) {
+  const std::string reason = to_truncated_line(c.reason());
   if (c.verdict == Verdict::skip) return reason.empty() ? " # SKIP" : " # SKIP " + reason;
-  if (c.failed_as_expected()) return " # TODO " + one_line(c.expected);
+  if (c.failed_as_expected()) return " # TODO " + to_truncated_line(c.expected);
   if (c.verdict == Verdict::error) return " # ERROR " + reason;
   if (c.verdict == Verdict::fail && c.failure == FailureClass::timeout) return " # TIMEOUT " + reason;
   return "";
@@ -58,18 +58,19 @@ void add_case(std::string& out, size_t number, const CaseResult& c) {
           fmt::format("node{}: {}", c.kernel_reports.front().node, c.kernel_reports.front().title));
   }
   out += fmt::format("{}{} {} {}{}\n", indent, c.failed() || c.failed_as_expected() ? "not ok" : "ok", number,
-                     description(c.name), directive(c));
+                     ktap_description(c.name), ktap_directive(c));
 }
 
 }  // namespace
 
-std::string ktap(const RunResult& run) {
+std::string results_as_ktap(const RunResult& run) {
   std::vector<Suite> suites;
-  for (const RunLeg& leg : legs_of(run))
-    for (Suite& one : by_suite(leg)) suites.push_back(std::move(one));
-  if (std::optional<Suite> problems = run_problems_suite(run)) suites.push_back(std::move(*problems));
+  for (const MergedRunLeg& leg : split_into_legs(run))
+    for (Suite& one : group_cases_by_suite(leg)) suites.push_back(std::move(one));
+  if (std::optional<Suite> problems = run_level_failures_as_suite(run))
+    suites.push_back(std::move(*problems));
   std::string out = fmt::format("KTAP version 1\n1..{}\n", suites.size());
-  add_diagnostics(out, "", setup_summary(setup_lines(run)));
+  add_diagnostics(out, "", run_setup_summary_text(describe_run_setup(run)));
   for (size_t i = 0; i < suites.size(); ++i) {
     const std::vector<CaseResult>& cases = suites[i].cases;
     out += fmt::format("  KTAP version 1\n  1..{}\n", cases.size());
@@ -78,7 +79,7 @@ std::string ktap(const RunResult& run) {
         std::any_of(cases.begin(), cases.end(), [](const CaseResult& c) { return c.failed(); });
     const bool skipped = std::all_of(cases.begin(), cases.end(),
                                      [](const CaseResult& c) { return c.verdict == Verdict::skip; });
-    out += fmt::format("{} {} {}{}\n", failed ? "not ok" : "ok", i + 1, description(suites[i].name),
+    out += fmt::format("{} {} {}{}\n", failed ? "not ok" : "ok", i + 1, ktap_description(suites[i].name),
                        skipped ? " # SKIP" : "");
   }
   return out;

@@ -12,6 +12,6 @@ namespace o2lab {
 /// top-level test with its cases as subtests. A suite fails if any of its cases fails, and is SKIP if all its
 /// cases were skipped. A case that timed out has the directive TIMEOUT, and a case with an infrastructure
 /// error has the directive ERROR.
-std::string ktap(const RunResult& run);
+std::string results_as_ktap(const RunResult& run);
 
 }  // namespace o2lab

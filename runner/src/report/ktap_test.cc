@@ -10,7 +10,7 @@ namespace o2lab {
 namespace ktap_test {
 
 TEST(Ktap, MatchesTheStoredExample) {
-  EXPECT_EQ(ktap(example_run()), read_file(fs::path(O2LAB_TESTDATA) / "report/example.ktap"));
+  EXPECT_EQ(results_as_ktap(example_run()), read_file(fs::path(O2LAB_TESTDATA) / "report/example.ktap"));
 }
 
 TEST(Ktap, EscapesHashAndNewlines) {
@@ -22,7 +22,7 @@ TEST(Ktap, EscapesHashAndNewlines) {
   c.messages = {{"first\nok 3 forged", "", 0}};
   run.cases = {c};
   EXPECT_EQ(
-      ktap(run),
+      results_as_ktap(run),
       "KTAP version 1\n1..1\n  KTAP version 1\n  1..1\n  ok 1 a_b ok 2 forged # SKIP first\nok 1 S # SKIP\n");
 }
 
@@ -35,13 +35,14 @@ TEST(Ktap, TimeoutHasItsDirective) {
   c.failure = FailureClass::timeout;
   c.messages = {{"node2: no answer in 20 s", "", 0}};
   run.cases = {c};
-  EXPECT_NE(ktap(run).find("  not ok 1 N # TIMEOUT TIMEOUT: node2: no answer in 20 s\nnot ok 1 S\n"),
-            std::string::npos)
-      << ktap(run);
+  EXPECT_NE(
+      results_as_ktap(run).find("  not ok 1 N # TIMEOUT TIMEOUT: node2: no answer in 20 s\nnot ok 1 S\n"),
+      std::string::npos)
+      << results_as_ktap(run);
 }
 
 TEST(Ktap, EmptyRunGivesAnEmptyTestPlan) {
-  EXPECT_EQ(ktap(RunResult{}), "KTAP version 1\n1..0\n");
+  EXPECT_EQ(results_as_ktap(RunResult{}), "KTAP version 1\n1..0\n");
 }
 
 }  // namespace ktap_test

@@ -10,20 +10,21 @@
 namespace o2lab {
 
 std::vector<ExpectedCase> requested_cases(const RunRequest& request, const std::string& leg) {
-  const RequestOptions options = parse_request(request);
+  const RunCompletionOptions options = parse_completion_options(request);
   // Without --plan, GoogleTest distributes the cases over the shards and does not record which shard got a
   // case.
-  const bool knows_shard = !request.plan.empty() || request.shard.total == 1;
+  const bool knows_shard = !request.nightly_plan_id.empty() || request.shard.total == 1;
   std::vector<ExpectedCase> out;
   for (const std::string& name : request.cases)
-    if (options.selects(name))
+    if (options.filter_selects_case(name))
       out.push_back({leg, name, knows_shard ? std::optional(request.shard.index) : std::nullopt});
   return out;
 }
 
-std::map<std::string, std::string> lost_rounds(const RunRequest& request, const RunResult& run) {
-  const RequestOptions options = parse_request(request);
-  if (options.ends_by_outcome()) return {};
+std::map<std::string, std::string> missing_repetition_messages(const RunRequest& request,
+                                                               const RunResult& run) {
+  const RunCompletionOptions options = parse_completion_options(request);
+  if (options.round_count_depends_on_results()) return {};
   std::map<std::string, int> results;
   // A skipped case may have a single skip result instead of one per repetition, so its missing repetitions
   // are not reported.
@@ -40,7 +41,8 @@ std::map<std::string, std::string> lost_rounds(const RunRequest& request, const 
   return out;
 }
 
-CaseResult lost_case(const std::string& full_name, const std::string& message, TimePoint at) {
+CaseResult placeholder_for_missing_result(const std::string& full_name, const std::string& message,
+                                          TimePoint at) {
   CaseResult out;
   const size_t dot = full_name.find('.');
   out.suite = full_name.substr(0, dot);

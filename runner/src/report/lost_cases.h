@@ -15,7 +15,7 @@ namespace o2lab {
 
 /// A case for which one of the merged runs must have a result.
 struct ExpectedCase {
-  std::string leg;
+  std::string leg_name;
   std::string name;
   std::optional<int> shard = {};  ///< index of the shard that should have run the case, if known
 };
@@ -25,10 +25,12 @@ std::vector<ExpectedCase> requested_cases(const RunRequest& request, const std::
 
 /// Returns an error message for each case that has fewer results than --repeat asked for, keyed by the full
 /// name of the case.
-std::map<std::string, std::string> lost_rounds(const RunRequest& request, const RunResult& run);
+std::map<std::string, std::string> missing_repetition_messages(const RunRequest& request,
+                                                               const RunResult& run);
 
 /// Returns a result that stands in for a case that should have run but has no result. The result is an
 /// infrastructure error with `message`.
-CaseResult lost_case(const std::string& full_name, const std::string& message, TimePoint at);
+CaseResult placeholder_for_missing_result(const std::string& full_name, const std::string& message,
+                                          TimePoint at);
 
 }  // namespace o2lab

@@ -16,27 +16,28 @@
 namespace o2lab {
 
 /// The file that `o2lab merge` writes into each input run directory. The file holds the ID of the merged run.
-inline constexpr const char* kMergedFileName = "merged.json";
+inline constexpr const char* kMergedMarkerFileName = "merged.json";
 
 /// One of the run directories given to `o2lab merge`, with its results and events.
-struct MergePart {
+struct MergeInput {
   fs::path dir;
-  RunResult run;              ///< includes only the cases that finished
-  RunRequest asked;           ///< how the run was started; empty for old runs without progress.jsonl
-  EventIndex events;          ///< timestamps use the monotonic clock of this input run
-  std::string merged_before;  ///< ID of an earlier merged run that contains this run; empty if none
+  RunResult run;                       ///< includes only the cases that finished
+  RunRequest request;                  ///< how the run was started; empty for old runs without progress.jsonl
+  EventIndex events;                   ///< timestamps use the monotonic clock of this input run
+  std::string previous_merged_run_id;  ///< ID of an earlier merged run that contains this run; empty if none
 };
 
 /// Reads a finished or unfinished run directory as input for a merge. Throws ErrorKind::input if the
 /// directory holds no run, or holds a run that is itself a merged run.
-MergePart read_part(const fs::path& dir);
+MergeInput read_merge_input(const fs::path& dir);
 
 struct MergedRun {
   RunResult run;
   EventIndex events;
   /// The case directories to copy: the current path, and the name in the new run directory.
-  std::vector<std::pair<fs::path, fs::path>> folders;
-  std::vector<std::string> lost;  ///< one message for each case that lacks an expected result
+  std::vector<std::pair<fs::path, fs::path>> case_dirs_to_copy;
+  std::vector<std::string>
+      missing_result_messages;  ///< one message for each case that lacks an expected result
 };
 
 /// Merges runs into one. Timestamps are converted to the clock of the run that started first. Runs are
@@ -45,7 +46,7 @@ struct MergedRun {
 /// expected. An expected case or repetition without a result gets the verdict error. A missing result or an
 /// unfinished input run marks the merged run as unfinished. Throws ErrorKind::input if a run is given twice,
 /// or if two runs of one leg contain the same case.
-MergedRun merge_runs(const std::vector<MergePart>& parts, const std::vector<ExpectedCase>& expected = {});
+MergedRun merge_runs(const std::vector<MergeInput>& parts, const std::vector<ExpectedCase>& expected = {});
 
 /// Rewrites verdict.json and timing.json in each case directory of the merged run, so that the artefact paths
 /// in them point into `run_dir`. The timestamps are converted back to the clock that the other files of the
@@ -56,7 +57,8 @@ void write_merged_verdicts(const RunResult& run, const fs::path& run_dir);
 /// Stores a merged run in the history. A stored run can have only one kernel, so a merged run with several
 /// legs (kernel and topology groups) is stored as one run per leg, with the ID "RUN_ID-LEG". Also deletes the
 /// stored runs whose IDs are in `replaces`. Returns false if all legs were already stored.
-bool add_merged(RunHistory& history, const RunResult& run, const fs::path& run_dir,
-                const std::vector<CaseEvents>& case_events, const std::vector<std::string>& replaces = {});
+bool store_merged_run_in_history(RunHistory& history, const RunResult& run, const fs::path& run_dir,
+                                 const std::vector<CaseEvents>& case_events,
+                                 const std::vector<std::string>& replaces = {});
 
 }  // namespace o2lab

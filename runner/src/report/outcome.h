@@ -16,11 +16,11 @@ namespace o2lab {
 
 /// Stores in the run the failure rates that `o2lab run --until-confident` estimated, as summary lines and as
 /// JSON.
-void add_rate_answer(RunResult& run, const RateQuestion& question);
+void store_rate_result(RunResult& run, const RateEstimator& question);
 
 /// Returns one message for each pass condition that the run violates: a failure rate that was not shown to be
 /// below --rate, or skipped cases if `no_skips` (--no-skips) is set.
-std::vector<std::string> unmet_conditions(const RunResult& run, bool no_skips);
+std::vector<std::string> unmet_pass_conditions(const RunResult& run, bool no_skips);
 
 /// Builds the result of a run from its journal (progress.jsonl). Also records in the result whether the run
 /// finished and which of --rate and --no-skips it violated.
@@ -33,10 +33,10 @@ RunResult run_from_journal(const Journal& journal);
 RunResult read_run(const fs::path& run_dir);
 
 /// Returns the reasons why the run fails regardless of the verdicts of its cases, one line each.
-std::vector<std::string> run_problems(const RunResult& run);
+std::vector<std::string> run_level_failures(const RunResult& run);
 /// Returns the reasons from run_level_failures() as failed cases of a synthetic suite "o2lab", or nullopt if
 /// there are none. CI systems that read JUnit or KTAP notice only failed cases.
-std::optional<Suite> run_problems_suite(const RunResult& run);
+std::optional<Suite> run_level_failures_as_suite(const RunResult& run);
 
 /// Returns the exit code of a run: 1 if a case failed or run_level_failures() is not empty, 4 if no case ran,
 /// otherwise 0. Failures of a case do not count if its failure rate is below the limit given with --rate.

@@ -41,7 +41,7 @@ class Outcome : public testing::Test {
   void resume() {
     progress_ = Journal();
     progress_ = Journal::read(dir_);
-    progress_.add_start(progress_.next_lab());
+    progress_.begin_session(progress_.next_lab_number());
   }
   void add(Verdict verdict, uint64_t seed, const char* name = "A") {
     CaseResult one;
@@ -55,7 +55,7 @@ class Outcome : public testing::Test {
   void write_old_results() const {
     write_file(dir_ / "results.json", results_json(Journal::read(dir_).run()));
   }
-  MergedRun merged() const { return merge_runs({read_part(dir_)}); }
+  MergedRun merged() const { return merge_runs({read_merge_input(dir_)}); }
   /// The exit codes of `report` and of `merge`.
   std::pair<int, int> codes() const { return {exit_code_of(read_run(dir_)), exit_code_of(merged().run)}; }
 
@@ -69,7 +69,7 @@ TEST_F(Outcome, FinishedRunPasses) {
   begin({"run", "--repeat", "2"});
   add(Verdict::pass, kSeed);
   add(Verdict::pass, kSeed + 1);
-  progress_.end();
+  progress_.mark_run_finished();
   write_old_results();
   EXPECT_EQ(codes(), std::pair(0, 0));
   EXPECT_THAT(unfinished_runs_in(results_.path(), 0), IsEmpty());
@@ -81,7 +81,7 @@ TEST_F(Outcome, LaterRoundDoesNotEraseErrors) {
   add(Verdict::error, 0);  // as older versions recorded a lost lab
   add(Verdict::error, 0);
   add(Verdict::pass, kSeed + 3);
-  progress_.end();
+  progress_.mark_run_finished();
   EXPECT_THAT(merged().run.cases, SizeIs(4));
   EXPECT_EQ(codes(), std::pair(1, 1));
 
@@ -90,7 +90,7 @@ TEST_F(Outcome, LaterRoundDoesNotEraseErrors) {
   EXPECT_THAT(Journal::read(dir_).run().cases, SizeIs(4)) << "one result replaces one error";
   add(Verdict::pass, kSeed);
   add(Verdict::pass, kSeed + 2);
-  progress_.end();
+  progress_.mark_run_finished();
   EXPECT_THAT(merged().run.cases, SizeIs(4));
   EXPECT_EQ(codes(), std::pair(0, 0));
 }
@@ -98,31 +98,31 @@ TEST_F(Outcome, LaterRoundDoesNotEraseErrors) {
 TEST_F(Outcome, MissingRoundsAreLost) {
   begin({"run", "--repeat", "10", "--gtest_repeat=2"});
   add(Verdict::pass, kSeed);
-  EXPECT_THAT(merged().lost, ElementsAre("S.A: lost: no result for 19 of its 20 rounds"));
+  EXPECT_THAT(merged().missing_result_messages, ElementsAre("S.A: lost: no result for 19 of its 20 rounds"));
   EXPECT_NE(merged().run.cases[0].folder(), merged().run.cases[1].folder());
   EXPECT_EQ(codes(), std::pair(1, 1));
 }
 
 TEST_F(Outcome, RoundsFromTheEnvironmentCount) {
-  request_.gtest = {"*", 3};
+  request_.gtest_selection = {"*", 3};
   begin({"run"});
   add(Verdict::pass, kSeed);
-  EXPECT_THAT(merged().lost, ElementsAre(HasSubstr("2 of its 3 rounds")));
+  EXPECT_THAT(merged().missing_result_messages, ElementsAre(HasSubstr("2 of its 3 rounds")));
 }
 
 TEST_F(Outcome, FilterDecidesWhichCasesAreLost) {
   begin({"run", "--gtest_filter=S.*:T.A-S.C"}, {"S.A", "S.B", "S.C", "T.B"});
   add(Verdict::pass, kSeed);
-  EXPECT_THAT(merged().lost, ElementsAre(HasSubstr("S.B: lost")));
+  EXPECT_THAT(merged().missing_result_messages, ElementsAre(HasSubstr("S.B: lost")));
   add(Verdict::pass, kSeed, "B");
-  progress_.end();
+  progress_.mark_run_finished();
   EXPECT_EQ(codes(), std::pair(0, 0));
 }
 
 TEST_F(Outcome, UnfinishedRunFailsEvenIfNoResultIsLost) {
   begin({"run", "--until-fail"});
   add(Verdict::pass, kSeed);
-  EXPECT_THAT(merged().lost, IsEmpty());
+  EXPECT_THAT(merged().missing_result_messages, IsEmpty());
   EXPECT_EQ(codes(), std::pair(1, 1));
   write_old_results();
   EXPECT_EQ(codes(), std::pair(1, 1));
@@ -146,7 +146,7 @@ TEST_F(Outcome, NoSkipsStillApplies) {
   begin({"run", "--no-skips", "--repeat", "1"}, {"S.A", "S.B"});
   add(Verdict::pass, kSeed);
   add(Verdict::skip, 0, "B");
-  progress_.end();
+  progress_.mark_run_finished();
   write_old_results();
   EXPECT_EQ(codes(), std::pair(1, 1));
   EXPECT_EQ(exit_code_of(nlohmann::json(merged().run).get<RunResult>()), 1) << "after it was stored";
@@ -156,7 +156,7 @@ TEST_F(Outcome, InconclusiveRateFailsTheRun) {
   begin({"run", "--until-confident", "0.95", "--rate", "0.05", "--repeat", "2"});
   add(Verdict::pass, kSeed);
   add(Verdict::pass, kSeed + 1);
-  progress_.end();
+  progress_.mark_run_finished();
   EXPECT_EQ(codes(), std::pair(1, 1));
   EXPECT_THAT(merged().run.unmet, ElementsAre(HasSubstr("S.A was not shown to be below 5 %")));
 }
@@ -165,9 +165,9 @@ TEST_F(Outcome, FailureBelowTheRatePasses) {
   begin({"run", "--until-confident=0.95", "--rate=0.5"});
   add(Verdict::fail, kSeed);
   for (uint64_t round = 1; round < 30; ++round) add(Verdict::pass, kSeed + round);
-  progress_.end();
+  progress_.mark_run_finished();
   EXPECT_EQ(codes(), std::pair(0, 0));
-  EXPECT_EQ(sampling_of(merged().run), Sampling::outcome);
+  EXPECT_EQ(stopping_rule_of(merged().run), StoppingRule::outcome);
 }
 
 TEST_F(Outcome, EveryReportShowsThatTheRunDidNotFinish) {
@@ -180,7 +180,7 @@ TEST_F(Outcome, EveryReportShowsThatTheRunDidNotFinish) {
   EXPECT_THAT(page, Not(HasSubstr("<disk>")));
   EXPECT_THAT(junit_xml(run), HasSubstr(R"(name="o2lab run" tests="2" failures="0" errors="1")"));
   EXPECT_THAT(junit_xml(run), HasSubstr(R"(classname="o2lab" name="RunFinished")"));
-  EXPECT_THAT(ktap(run), HasSubstr("\nnot ok 2 o2lab\n"));
+  EXPECT_THAT(results_as_ktap(run), HasSubstr("\nnot ok 2 o2lab\n"));
   EXPECT_THAT(console_summary(run, dir_, false), HasSubstr("the run did not finish: the lab broke"));
   EXPECT_EQ(nlohmann::json::parse(run_json(run))["unfinished"], run.unfinished);
 }
@@ -193,19 +193,19 @@ TEST_F(Outcome, HistoryKnowsUnfinishedRunsUntilTheyFinish) {
   EXPECT_FALSE(import_run(history, dir_));
   EXPECT_FALSE(history.stored_runs().at(0).finished);
   add(Verdict::pass, kSeed + 1);
-  progress_.end();
+  progress_.mark_run_finished();
   EXPECT_TRUE(import_run(history, dir_));
   EXPECT_THAT(unfinished_runs(history.stored_runs()), IsEmpty());
 }
 
-TEST(RequestOptions, FilterIsReadAsGoogleTestDoes) {
-  RequestOptions options;
-  EXPECT_TRUE(options.selects("S.A"));
-  options.filter = "-S.A:T.*";
-  EXPECT_FALSE(options.selects("T.B"));
-  EXPECT_TRUE(options.selects("S.B"));
-  options.filter = "";
-  EXPECT_FALSE(options.selects("S.B"));
+TEST(RunCompletionOptions, FilterIsReadAsGoogleTestDoes) {
+  RunCompletionOptions options;
+  EXPECT_TRUE(options.filter_selects_case("S.A"));
+  options.gtest_filter = "-S.A:T.*";
+  EXPECT_FALSE(options.filter_selects_case("T.B"));
+  EXPECT_TRUE(options.filter_selects_case("S.B"));
+  options.gtest_filter = "";
+  EXPECT_FALSE(options.filter_selects_case("S.B"));
 }
 
 }  // namespace outcome_test

@@ -38,7 +38,7 @@ bool has_flag(const std::vector<std::string>& args, const std::string& name) {
 
 bool any_pattern_matches(const std::string& patterns, const std::string& name) {
   for (const std::string& pattern : split_at(patterns, ':'))
-    if (pattern_matches(pattern, name)) return true;
+    if (wildcard_matches(pattern, name)) return true;
   return false;
 }
 
@@ -48,28 +48,29 @@ int count_rounds(int64_t repeat, int64_t gtest_repeat) {
   return static_cast<int>(gtest_repeat < 0 ? kMaxRounds : std::min(kMaxRounds, repeat * gtest_repeat));
 }
 
-bool RequestOptions::selects(const std::string& full_name) const {
-  const size_t minus = filter.find('-');
-  if (minus == std::string::npos) return any_pattern_matches(filter, full_name);
-  return (minus == 0 || any_pattern_matches(filter.substr(0, minus), full_name)) &&
-         !any_pattern_matches(filter.substr(minus + 1), full_name);
+bool RunCompletionOptions::filter_selects_case(const std::string& full_name) const {
+  const size_t minus = gtest_filter.find('-');
+  if (minus == std::string::npos) return any_pattern_matches(gtest_filter, full_name);
+  return (minus == 0 || any_pattern_matches(gtest_filter.substr(0, minus), full_name)) &&
+         !any_pattern_matches(gtest_filter.substr(minus + 1), full_name);
 }
 
-RequestOptions parse_request(const RunRequest& request) {
+RunCompletionOptions parse_completion_options(const RunRequest& request) {
   const std::vector<std::string>& args = request.args;
   const auto count = [&](const char* name) {
     return static_cast<int64_t>(option_number(args, name).value_or(1));
   };
-  const GtestSelection gtest = request.gtest.value_or(GtestSelection{
+  const GtestSelection gtest = request.gtest_selection.value_or(GtestSelection{
       option_value(args, "--gtest_filter").value_or("*"), static_cast<int>(count("--gtest_repeat"))});
-  RequestOptions out;
+  RunCompletionOptions out;
   out.rounds = count_rounds(count("--repeat"), gtest.repeat);
-  out.filter = gtest.filter;
-  out.no_skips = has_flag(args, "--no-skips");
-  out.until_fail = has_flag(args, "--until-fail");
+  out.gtest_filter = gtest.filter;
+  out.fail_on_skipped_cases = has_flag(args, "--no-skips");
+  out.repeat_until_failure = has_flag(args, "--until-fail");
   if (const std::optional<double> confidence = option_number(args, "--until-confident"))
-    out.question = {*confidence, option_number(args, "--within").value_or(RateQuestion::Options().within),
-                    option_number(args, "--rate")};
+    out.rate_estimation = {*confidence,
+                           option_number(args, "--within").value_or(RateEstimator::Options().within),
+                           option_number(args, "--rate")};
   return out;
 }
 

@@ -19,20 +19,20 @@ inline constexpr int64_t kMaxRounds = 1000000;
 /// negative --gtest_repeat gives kMaxRounds.
 int count_rounds(int64_t repeat, int64_t gtest_repeat);
 
-struct RequestOptions {
+struct RunCompletionOptions {
   int rounds = 1;
-  std::string filter = "*";  ///< value of --gtest_filter
-  bool no_skips = false;
-  bool until_fail = false;
-  std::optional<RateQuestion::Options> question;  ///< set if --until-confident was given
+  std::string gtest_filter = "*";  ///< value of --gtest_filter
+  bool fail_on_skipped_cases = false;
+  bool repeat_until_failure = false;
+  std::optional<RateEstimator::Options> rate_estimation;  ///< set if --until-confident was given
 
   /// Returns whether the cases repeat until a result stops them (--until-fail or --until-confident), instead
   /// of a fixed number of times.
-  bool ends_by_outcome() const { return until_fail || question; }
+  bool round_count_depends_on_results() const { return repeat_until_failure || rate_estimation; }
   /// Returns whether the --gtest_filter pattern selects the case.
-  bool selects(const std::string& full_name) const;
+  bool filter_selects_case(const std::string& full_name) const;
 };
 
-RequestOptions parse_request(const RunRequest& request);
+RunCompletionOptions parse_completion_options(const RunRequest& request);
 
 }  // namespace o2lab

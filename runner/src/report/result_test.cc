@@ -121,7 +121,7 @@ TEST(Json, WritesRunAndCaseFiles) {
 TEST(Json, WritesAndReadsARunDirectory) {
   const Folder folder;
   const RunResult run = example_run();
-  write_run_reports(run, split_events(run, example_events()), folder.path());
+  write_run_reports(run, split_events_by_case(run, example_events()), folder.path());
   for (const char* name : {"run.json", "results.json", "results.ktap", "junit.xml", "index.html"})
     EXPECT_GT(fs::file_size(folder.path() / name), 100U) << name;
   EXPECT_EQ(read_results(folder.path()).cases.size(), 6U);
@@ -133,7 +133,7 @@ TEST(Json, WritesOtherFilesIfOneFails) {
   const Folder folder;
   fs::create_directory(folder.path() / "junit.xml");
   try {
-    write_run_reports(example_run(), split_events(example_run(), {}), folder.path());
+    write_run_reports(example_run(), split_events_by_case(example_run(), {}), folder.path());
     FAIL() << "it should not write over a folder";
   } catch (const Error& error) {
     EXPECT_EQ(error.kind(), ErrorKind::infra);
@@ -163,7 +163,7 @@ TEST(Write, ReportsAreValidWithAnyGuestOutput) {
   }
   std::stable_sort(events.begin(), events.end(), [](const Event& a, const Event& b) { return a.at < b.at; });
   const Folder folder;
-  write_run_reports(run, split_events(run, events), folder.path());
+  write_run_reports(run, split_events_by_case(run, events), folder.path());
   write_events(folder.path() / "events.jsonl", events);
   for (const CaseResult& c : run.cases) write_case_reports(c, folder.path());
   int files = 0;
@@ -171,22 +171,22 @@ TEST(Write, ReportsAreValidWithAnyGuestOutput) {
     if (!one.is_regular_file()) continue;
     ++files;
     const std::string text = read_file(one.path());
-    EXPECT_EQ(text, valid_utf8(text)) << one.path();
+    EXPECT_EQ(text, to_valid_utf8(text)) << one.path();
     if (one.path().extension() == ".json") {
       EXPECT_TRUE(nlohmann::json::accept(text)) << one.path();
     }
   }
   EXPECT_EQ(files, 6 + 2 * 6);
   RunHistory history(folder.path() / "history.db");
-  ASSERT_TRUE(history.add(run, folder.path(), split_events(run, events)));
+  ASSERT_TRUE(history.add(run, folder.path(), split_events_by_case(run, events)));
   const std::vector<StoredCase> stored = history.cases("*");
   const NightlyReport nightly =
-      build_nightly_report(history.stored_runs(), stored, {}, history.reports_before(0));
-  for (const std::string& text :
-       {nightly_report_text(nightly), nightly_report_mail(nightly, "/morning.html"),
-        dump(nightly_report_json(nightly)), nightly_report_html(nightly, RunFileLinks({}, "/morning.html")),
-        console_summary(run, folder.path(), false)})
-    EXPECT_EQ(text, valid_utf8(text));
+      build_nightly_report(history.stored_runs(), stored, {}, history.kernel_reports_before(0));
+  for (const std::string& text : {nightly_report_text(nightly), nightly_report_mail(nightly, "/morning.html"),
+                                  pretty_json(nightly_report_json(nightly)),
+                                  nightly_report_html(nightly, RunFileLinks({}, "/morning.html")),
+                                  console_summary(run, folder.path(), false)})
+    EXPECT_EQ(text, to_valid_utf8(text));
 }
 
 TEST(Json, RejectsInvalidFiles) {

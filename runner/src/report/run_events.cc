@@ -24,7 +24,7 @@ std::vector<std::pair<int, fs::path>> lab_event_files(const fs::path& run_dir) {
   return out;
 }
 
-EventIndex gather_events(const fs::path& run_dir, const Journal* journal) {
+EventIndex index_event_files(const fs::path& run_dir, const Journal* journal) {
   EventIndex out;
   out.add_file(run_dir / "events.jsonl");
   for (const auto& [lab, file] : lab_event_files(run_dir))
@@ -39,15 +39,15 @@ EventIndex read_events(const fs::path& run_dir) {
   std::error_code error;
   // The journal is needed only for the clock offsets of the per-lab event files. The timestamps in
   // events.jsonl have already been converted.
-  if (lab_event_files(run_dir).empty() || !fs::exists(run_dir / Journal::name, error))
-    return gather_events(run_dir, nullptr);
+  if (lab_event_files(run_dir).empty() || !fs::exists(run_dir / Journal::kFileName, error))
+    return index_event_files(run_dir, nullptr);
   const Journal journal = Journal::read(run_dir);
-  return gather_events(run_dir, &journal);
+  return index_event_files(run_dir, &journal);
 }
 
-std::string join_events(const fs::path& run_dir, EventIndex& events, const Journal* journal) {
+std::string join_events_error(const fs::path& run_dir, EventIndex& events, const Journal* journal) {
   try {
-    events = gather_events(run_dir, journal);
+    events = index_event_files(run_dir, journal);
     events.write(run_dir / "events.jsonl",
                  journal != nullptr ? journal->run().wall_offset : wall_offset_ns());
   } catch (const Error& error) {

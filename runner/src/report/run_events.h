@@ -17,7 +17,7 @@ std::vector<std::pair<int, fs::path>> lab_event_files(const fs::path& run_dir);
 
 /// Indexes a run's events.jsonl and its per-lab events-N.jsonl files. `journal` provides the clock offsets of
 /// a resumed run; it may be null if the run was never resumed.
-EventIndex gather_events(const fs::path& run_dir, const Journal* journal);
+EventIndex index_event_files(const fs::path& run_dir, const Journal* journal);
 
 /// Indexes all event files of a run directory. Takes the clock offsets from the run's journal
 /// (progress.jsonl), if there is one. The index is empty if the run has no events.
@@ -25,6 +25,6 @@ EventIndex read_events(const fs::path& run_dir);
 
 /// Joins all event files of the run into events.jsonl and deletes the per-lab files. Returns an error message
 /// if a file cannot be read or written, otherwise an empty string.
-std::string join_events(const fs::path& run_dir, EventIndex& events, const Journal* journal = nullptr);
+std::string join_events_error(const fs::path& run_dir, EventIndex& events, const Journal* journal = nullptr);
 
 }  // namespace o2lab

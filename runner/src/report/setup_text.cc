@@ -25,10 +25,10 @@ class CaseGroups {
     all_.insert(case_name);
   }
 
-  std::vector<SetupLines::Line> lines() {
+  std::vector<RunSetupDescription::Line> lines() {
     constexpr size_t kMaxNamed = 2;
     std::ranges::stable_sort(groups_, std::greater(), [](const Group& group) { return group.cases.size(); });
-    std::vector<SetupLines::Line> out;
+    std::vector<RunSetupDescription::Line> out;
     for (const auto& [text, cases] : groups_)
       out.push_back({text, cases.size() == all_.size() ? ""
                            : cases.size() > kMaxNamed  ? fmt::format("{} cases", cases.size())
@@ -56,9 +56,9 @@ std::string description_of(const KernelInfo& kernel) {
 }
 
 std::string kernel_of_case(const CaseResult& result, const RunResult& run,
-                           const std::vector<RunPart>& parts) {
+                           const std::vector<MergedRunPart>& parts) {
   if (!result.kernel_description.empty()) return kernel_label(result.flavour, result.kernel_description);
-  const auto part = std::ranges::find(parts, leg_of(result), &RunPart::leg);
+  const auto part = std::ranges::find(parts, leg_name_of(result), &MergedRunPart::leg_name);
   const KernelInfo& kernel = part == parts.end() ? run.kernel : part->kernel;
   const std::string& name = result.flavour.empty() ? kernel.flavour : result.flavour;
   std::string text = kernel_label(name, name == kernel.flavour ? description_of(kernel) : "");
@@ -72,28 +72,29 @@ std::string kernel_label(const std::string& name, const std::string& description
   return description.empty() ? name : fmt::format("{} ({})", name, description);
 }
 
-SetupLines setup_lines(const RunResult& run) {
-  const std::vector<RunPart> parts = parts_of(run);
+RunSetupDescription describe_run_setup(const RunResult& run) {
+  const std::vector<MergedRunPart> parts = parts_of_merged_run(run);
   CaseGroups kernels, clusters;
   for (const CaseResult& result : run.cases) {
-    if (!result.cluster || result.cluster->nodes == 0 || result.verdict == Verdict::skip || is_test(result))
+    if (!result.cluster || result.cluster->nodes == 0 || result.verdict == Verdict::skip ||
+        is_external_suite_test(result))
       continue;
     kernels.add(kernel_of_case(result, run, parts), display_name(result));
     clusters.add(result.cluster->setup(), display_name(result));
   }
-  SetupLines out{kernels.lines(), clusters.lines()};
+  RunSetupDescription out{kernels.lines(), clusters.lines()};
   if (out.kernels.empty() && !run.kernel.flavour.empty())
     out.kernels.push_back({kernel_label(run.kernel.flavour, description_of(run.kernel)), ""});
   return out;
 }
 
-std::string setup_summary(const SetupLines& lines) {
+std::string run_setup_summary_text(const RunSetupDescription& lines) {
   std::string out;
   for (const auto& [label, list] :
        {std::pair("kernel", &lines.kernels), std::pair("cluster", &lines.clusters)})
-    for (const SetupLines::Line& line : *list)
-      out +=
-          fmt::format("{:<9} {}\n", &line == &list->front() ? label : "", one_line(line.with_cases(), 1000));
+    for (const RunSetupDescription::Line& line : *list)
+      out += fmt::format("{:<9} {}\n", &line == &list->front() ? label : "",
+                         to_truncated_line(line.with_cases(), 1000));
   return out;
 }
 

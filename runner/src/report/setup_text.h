@@ -13,7 +13,7 @@ namespace o2lab {
 /// Returns a label such as "stock (Debian 6.12.122, unpatched)", or only the name if there is no description.
 std::string kernel_label(const std::string& name, const std::string& description);
 
-struct SetupLines {
+struct RunSetupDescription {
   /// The description of one kernel or cluster configuration, and the cases that ran on it.
   struct Line {
     std::string text;
@@ -25,10 +25,10 @@ struct SetupLines {
 };
 
 /// Groups the cases by kernel and by cluster set-up, the largest group first.
-SetupLines setup_lines(const RunResult& run);
+RunSetupDescription describe_run_setup(const RunResult& run);
 
 /// Formats the kernels and cluster configurations of a run as the lines labelled "kernel" and "cluster" in
 /// the terminal summary.
-std::string setup_summary(const SetupLines& lines);
+std::string run_setup_summary_text(const RunSetupDescription& lines);
 
 }  // namespace o2lab

@@ -23,44 +23,44 @@ Statement::Statement(sqlite3* db, const std::string& sql) : db_(db) {
   if (code != SQLITE_OK) fail(ErrorKind::environment, "history: {}: {}", sql, sqlite3_errmsg(db));
 }
 
-void Statement::check(int code) const {
+void Statement::throw_on_sqlite_error(int code) const {
   if (code != SQLITE_OK && code != SQLITE_ROW && code != SQLITE_DONE)
     fail(ErrorKind::environment, "history: {}: {}", sqlite3_sql(statement_.get()), sqlite3_errmsg(db_));
 }
 
 Statement& Statement::bind(const std::string& text) {
-  check(sqlite3_bind_text(statement_.get(), ++bound_, text.data(), static_cast<int>(text.size()),
-                          SQLITE_TRANSIENT));
+  throw_on_sqlite_error(sqlite3_bind_text(statement_.get(), ++bound_parameter_count_, text.data(),
+                                          static_cast<int>(text.size()), SQLITE_TRANSIENT));
   return *this;
 }
 
 Statement& Statement::bind(int64_t number) {
-  check(sqlite3_bind_int64(statement_.get(), ++bound_, number));
+  throw_on_sqlite_error(sqlite3_bind_int64(statement_.get(), ++bound_parameter_count_, number));
   return *this;
 }
 
 Statement& Statement::bind(double number) {
-  check(sqlite3_bind_double(statement_.get(), ++bound_, number));
+  throw_on_sqlite_error(sqlite3_bind_double(statement_.get(), ++bound_parameter_count_, number));
   return *this;
 }
 
 Statement& Statement::bind(const std::optional<Duration>& time) {
   if (time) return bind(int64_t{time->count()});
-  check(sqlite3_bind_null(statement_.get(), ++bound_));
+  throw_on_sqlite_error(sqlite3_bind_null(statement_.get(), ++bound_parameter_count_));
   return *this;
 }
 
 bool Statement::step() {
   const int code = sqlite3_step(statement_.get());
-  check(code);
+  throw_on_sqlite_error(code);
   return code == SQLITE_ROW;
 }
 
 void Statement::run() {
   while (step()) {
   }
-  check(sqlite3_reset(statement_.get()));
-  bound_ = 0;
+  throw_on_sqlite_error(sqlite3_reset(statement_.get()));
+  bound_parameter_count_ = 0;
 }
 
 std::string Statement::text(int column) const {
@@ -103,11 +103,11 @@ void Database::run(const std::string& sql) {
   fail(ErrorKind::environment, "history: {}: {}", sql.substr(0, 60), message);
 }
 
-int Database::changes() const {
+int Database::changed_row_count() const {
   return sqlite3_changes(db_.get());
 }
 
-int64_t Database::last_id() const {
+int64_t Database::last_insert_rowid() const {
   return sqlite3_last_insert_rowid(db_.get());
 }
 

@@ -38,13 +38,13 @@ class Statement {
  private:
   friend class Database;
   Statement(sqlite3* db, const std::string& sql);
-  void check(int code) const;
+  void throw_on_sqlite_error(int code) const;
   struct Finalize {
     void operator()(sqlite3_stmt* statement) const;
   };
   sqlite3* db_;
   std::unique_ptr<sqlite3_stmt, Finalize> statement_;
-  int bound_ = 0;
+  int bound_parameter_count_ = 0;
 };
 
 /// A connection to an SQLite file that several processes may use. Waits up to 20 s for a lock that another
@@ -56,8 +56,8 @@ class Database {
   Statement prepare(const std::string& sql) { return {db_.get(), sql}; }
   /// Runs SQL without parameters or results.
   void run(const std::string& sql);
-  int changes() const;
-  int64_t last_id() const;
+  int changed_row_count() const;
+  int64_t last_insert_rowid() const;
 
  private:
   struct Close {

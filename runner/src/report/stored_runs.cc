@@ -18,36 +18,37 @@ namespace o2lab {
 
 namespace {
 
-constexpr const char* kHistoryName = "history.db";
+constexpr const char* kHistoryFileName = "history.db";
 
 bool is_run_dir(const fs::path& dir) {
   std::error_code error;
-  return fs::exists(dir / "results.json", error) || fs::exists(dir / Journal::name, error);
+  return fs::exists(dir / "results.json", error) || fs::exists(dir / Journal::kFileName, error);
 }
 
 }  // namespace
 
-std::string no_ordinary_run(const fs::path& run_dir) {
+std::string not_comparable_reason(const fs::path& run_dir) {
   std::error_code error;
   for (const char* name : {"matrix.json", "against.json", "bisect.json", "try.json"})
     if (fs::exists(run_dir / name, error)) return "the run tested its cases on several kernels";
-  return fs::exists(run_dir / kReproductionName, error)
+  return fs::exists(run_dir / kReproductionFileName, error)
              ? "the run was started by `o2lab repro` or `o2lab bisect` to provoke a known failure"
              : "";
 }
 
-bool is_merge_part(const fs::path& run_dir) {
+bool is_shard_or_already_merged(const fs::path& run_dir) {
   std::error_code error;
-  if (fs::exists(run_dir / kMergedFileName, error)) return true;
-  return fs::exists(run_dir / Journal::name, error) && !Journal::read_request(run_dir).plan.empty();
+  if (fs::exists(run_dir / kMergedMarkerFileName, error)) return true;
+  return fs::exists(run_dir / Journal::kFileName, error) &&
+         !Journal::read_request(run_dir).nightly_plan_id.empty();
 }
 
 RunHistory open_history(const fs::path& results) {
   std::error_code error;
-  const fs::path default_dir = default_results(repository_root());
+  const fs::path default_dir = default_results_dir(repository_root());
   if (fs::weakly_canonical(results, error) == fs::weakly_canonical(default_dir, error)) return RunHistory();
   if (!fs::is_directory(results, error)) fail(ErrorKind::input, "{}: no such directory", results.native());
-  const fs::path file = results / kHistoryName;
+  const fs::path file = results / kHistoryFileName;
   const bool is_new = !fs::exists(file, error);
   RunHistory out(file);
   if (is_new) out.copy_runs_from(RunHistory::default_file(), results);
@@ -56,30 +57,30 @@ RunHistory open_history(const fs::path& results) {
 
 RunHistory open_history_for_run(const std::string& run_argument, const fs::path& results) {
   std::error_code error;
-  const fs::path sibling_history = fs::canonical(run_argument, error).parent_path() / kHistoryName;
+  const fs::path sibling_history = fs::canonical(run_argument, error).parent_path() / kHistoryFileName;
   if (!error && !run_argument.empty() && is_run_dir(run_argument) && fs::exists(sibling_history, error))
     return RunHistory(sibling_history);
   return open_history(results);
 }
 
-std::string resolve_run_argument(RunHistory& history, const std::string& run_argument) {
+std::string run_id_pattern_from_argument(RunHistory& history, const std::string& run_argument) {
   if (!is_run_dir(run_argument)) return run_argument;
-  if (is_merge_part(run_argument))
+  if (is_shard_or_already_merged(run_argument))
     fail(
         ErrorKind::input,
         "{}: this run is a part of a merged run and is not stored on its own: give the directory of the merged run instead, which `o2lab merge` creates",
         run_argument);
-  if (const std::string reason = no_ordinary_run(run_argument); !reason.empty())
+  if (const std::string reason = not_comparable_reason(run_argument); !reason.empty())
     fail(ErrorKind::input, "{}: {}, so it cannot be compared with other runs", run_argument, reason);
   const RunResult run = read_run(run_argument);
   import_run(history, run, run_argument);
   // A merged run with several kernels or topologies is stored as separate runs with the IDs "RUN_ID-LEG", so
   // return a pattern that matches them all.
-  return history.runs(run.id).empty() ? run.id + "-*" : run.id;
+  return history.run_ids_matching(run.id).empty() ? run.id + "-*" : run.id;
 }
 
 std::vector<std::string> matching_run_ids(RunHistory& history, const std::string& pattern) {
-  std::vector<std::string> ids = history.runs(pattern);
+  std::vector<std::string> ids = history.run_ids_matching(pattern);
   if (ids.empty())
     fail(
         ErrorKind::input,
@@ -101,27 +102,28 @@ std::vector<std::string> unfinished_runs_in(const fs::path& results, int64_t sin
   for (const fs::directory_entry& entry : fs::directory_iterator(results, error)) {
     const fs::path& dir = entry.path();
     struct stat progress {};
-    if (entry.is_symlink(error) || ::stat((dir / Journal::name).c_str(), &progress) != 0) continue;
+    if (entry.is_symlink(error) || ::stat((dir / Journal::kFileName).c_str(), &progress) != 0) continue;
     if (progress.st_mtime >= since_ns / 1'000'000'000 && Journal::is_unfinished(dir) &&
-        !fs::exists(dir / kMergedFileName, error))
+        !fs::exists(dir / kMergedMarkerFileName, error))
       out.push_back(dir.filename());
   }
   return out;
 }
 
-Past remember(const RunResult& run, const fs::path& run_dir, const std::vector<CaseEvents>& case_events) {
+EarlierResults store_in_history(const RunResult& run, const fs::path& run_dir,
+                                const std::vector<CaseEvents>& case_events) {
   try {
     // Merged runs and their input runs use the user's default history database, even if they are in a
     // directory given with --results.
-    const bool is_merge_related = is_merge_part(run_dir) || !parts_of(run).empty();
+    const bool is_merge_related = is_shard_or_already_merged(run_dir) || !parts_of_merged_run(run).empty();
     // The path is made canonical because parent_path() of "results/ID/" is "results/ID".
     RunHistory history =
         is_merge_related ? RunHistory() : open_history(fs::weakly_canonical(run_dir).parent_path());
-    Past past = history.before(run);
+    EarlierResults past = history.earlier_results(run);
     // A run in which no case ran, or that ran with --no-faults, is not comparable with other runs.
     const bool any_ran =
         std::ranges::any_of(run.cases, [](const CaseResult& one) { return one.verdict != Verdict::skip; });
-    if (any_ran && !contains(run.command, "--no-faults") && no_ordinary_run(run_dir).empty() &&
+    if (any_ran && !contains(run.command, "--no-faults") && not_comparable_reason(run_dir).empty() &&
         !is_merge_related)
       history.add(run, run_dir, case_events, {run.id});
     return past;

@@ -13,13 +13,13 @@ namespace o2lab {
 
 /// The file that marks a run as an attempt of `o2lab repro` or `o2lab bisect` to reproduce a failure. The
 /// file names the case or bug.
-constexpr const char* kReproductionName = "reproduction.json";
+constexpr const char* kReproductionFileName = "reproduction.json";
 /// Returns why the verdicts of this run cannot be compared with those of other runs, or an empty string if
 /// they can.
-std::string no_ordinary_run(const fs::path& run_dir);
+std::string not_comparable_reason(const fs::path& run_dir);
 /// Returns whether the run is a shard of a nightly plan or was an input of `o2lab merge`. Such a run is not
 /// stored in the history itself, because its results are stored with the merged run.
-bool is_merge_part(const fs::path& run_dir);
+bool is_shard_or_already_merged(const fs::path& run_dir);
 /// Opens the history database for the runs in the directory `results`. The repository's results/ uses the
 /// user's default database. Any other directory has its own history.db, so that experiments do not appear in
 /// the nightly report. When that file is created, the directory's runs are copied into it from the default
@@ -31,14 +31,15 @@ RunHistory open_history_for_run(const std::string& run_argument, const fs::path&
 /// Converts a command-line argument to a pattern of run IDs. A run directory is imported into the history,
 /// and its ID is returned. Any other argument is returned unchanged. Throws ErrorKind::input if the directory
 /// holds a run that must not be stored: see is_shard_or_already_merged() and not_comparable_reason().
-std::string resolve_run_argument(RunHistory& history, const std::string& run_argument);
+std::string run_id_pattern_from_argument(RunHistory& history, const std::string& run_argument);
 /// Returns the IDs of the stored runs that match a glob pattern. Throws ErrorKind::input if no run matches.
 std::vector<std::string> matching_run_ids(RunHistory& history, const std::string& pattern);
 
 /// Stores `run` in the history and returns the earlier results of its cases, for the HTML report.
 /// `case_events` comes from split_events_by_case(). Replaces any stored copy of the run, which may date from
 /// before the run finished. Database errors are printed to stderr and do not affect the run.
-Past remember(const RunResult& run, const fs::path& run_dir, const std::vector<CaseEvents>& case_events);
+EarlierResults store_in_history(const RunResult& run, const fs::path& run_dir,
+                                const std::vector<CaseEvents>& case_events);
 
 /// Returns the IDs of those `runs` that did not finish. Older o2lab versions stored every run as finished, so
 /// the journal in each run's directory is checked too, if the directory still exists.

@@ -19,12 +19,12 @@ TEST(StoredRuns, ReproductionRunIsNotComparedWithOtherRuns) {
   const fs::path run = dir.path() / "run";
   fs::create_directories(run);
   write_file(run / "results.json", "{}");
-  EXPECT_EQ(no_ordinary_run(run), "");
+  EXPECT_EQ(not_comparable_reason(run), "");
   RunHistory history(dir.path() / "history.sqlite");
-  for (const char* mark : {"matrix.json", kReproductionName}) {
+  for (const char* mark : {"matrix.json", kReproductionFileName}) {
     write_file(run / mark, "{}");
-    EXPECT_NE(no_ordinary_run(run), "") << mark;
-    EXPECT_THROW(resolve_run_argument(history, run.native()), Error) << mark;
+    EXPECT_NE(not_comparable_reason(run), "") << mark;
+    EXPECT_THROW(run_id_pattern_from_argument(history, run.native()), Error) << mark;
     fs::remove(run / mark);
   }
 }
@@ -51,7 +51,7 @@ class HistoryOfADirectory : public testing::Test {
     const fs::path run_dir = dir_.path() / folder / id;
     fs::create_directories(run_dir);
     write_file(run_dir / "results.json", results_json(run));
-    remember(run, run_dir, split_events(run, {}));
+    store_in_history(run, run_dir, split_events_by_case(run, {}));
   }
   static std::optional<std::string> variable(const char* name) {
     const char* value = std::getenv(name);
@@ -67,35 +67,36 @@ using testing::ElementsAre;
 TEST_F(HistoryOfADirectory, RunsInAnotherDirectoryStayOutOfTheUsersHistory) {
   ran("results", "mine");
   ran("elsewhere", "tried");
-  EXPECT_THAT(open_history(dir_.path() / "results").runs("*"), ElementsAre("mine"));
-  EXPECT_THAT(RunHistory().runs("*"), ElementsAre("mine"));
-  EXPECT_THAT(open_history(dir_.path() / "elsewhere").runs("*"), ElementsAre("tried"));
-  EXPECT_THAT(
-      open_history_for_run((dir_.path() / "elsewhere/tried").native(), dir_.path() / "results").runs("*"),
-      ElementsAre("tried"));
-  EXPECT_THAT(open_history_for_run("tried", dir_.path() / "results").runs("*"), ElementsAre("mine"));
+  EXPECT_THAT(open_history(dir_.path() / "results").run_ids_matching("*"), ElementsAre("mine"));
+  EXPECT_THAT(RunHistory().run_ids_matching("*"), ElementsAre("mine"));
+  EXPECT_THAT(open_history(dir_.path() / "elsewhere").run_ids_matching("*"), ElementsAre("tried"));
+  EXPECT_THAT(open_history_for_run((dir_.path() / "elsewhere/tried").native(), dir_.path() / "results")
+                  .run_ids_matching("*"),
+              ElementsAre("tried"));
+  EXPECT_THAT(open_history_for_run("tried", dir_.path() / "results").run_ids_matching("*"),
+              ElementsAre("mine"));
   EXPECT_THROW(open_history(dir_.path() / "typo"), Error);
   EXPECT_FALSE(fs::exists(dir_.path() / "typo"));
 }
 
 TEST_F(HistoryOfADirectory, RunDirectoryMayEndWithASlash) {
   ran("results", "mine/");
-  EXPECT_THAT(RunHistory().runs("*"), ElementsAre("mine/"));
+  EXPECT_THAT(RunHistory().run_ids_matching("*"), ElementsAre("mine/"));
 }
 
 TEST_F(HistoryOfADirectory, StartsWithItsRunsFromTheUsersHistory) {
   const RunResult run = example_run();
   const fs::path older = dir_.path() / "elsewhere/older";
-  RunHistory().add(run, older, split_events(run, {}));
+  RunHistory().add(run, older, split_events_by_case(run, {}));
   ran("results", "mine");
   ran("elsewhere", "newer");
   RunHistory there = open_history(dir_.path() / "elsewhere");
-  EXPECT_THAT(there.runs("*"), testing::UnorderedElementsAre(run.id, "newer"));
+  EXPECT_THAT(there.run_ids_matching("*"), testing::UnorderedElementsAre(run.id, "newer"));
   const std::vector<StoredCase> cases = there.cases("*", run.id);
   ASSERT_EQ(cases.size(), run.cases.size());
   EXPECT_EQ(cases[2].intervals.size(), 3U);
-  EXPECT_EQ(cases[2].reports.size(), 2U);
-  EXPECT_THAT(RunHistory().runs("*"), testing::UnorderedElementsAre(run.id, "mine"));
+  EXPECT_EQ(cases[2].kernel_reports.size(), 2U);
+  EXPECT_THAT(RunHistory().run_ids_matching("*"), testing::UnorderedElementsAre(run.id, "mine"));
 }
 
 }  // namespace stored_runs_test

@@ -17,7 +17,8 @@ namespace {
 /// Finds the event in which the node `survivor` declared the node `dead` to be down although that node was
 /// still running. This false detection is the root cause when the audit finds disk writes from a node that
 /// was considered fenced.
-std::optional<CaseSummaryEntry> false_death_event(int dead, int survivor, const std::vector<Event>& events) {
+std::optional<CaseSummaryEntry> find_false_node_down_event(int dead, int survivor,
+                                                           const std::vector<Event>& events) {
   bool is_running = false;
   for (const Event& e : events) {
     if (e.node == dead && e.is(event_type::kPowerOn)) is_running = true;
@@ -33,15 +34,15 @@ std::optional<CaseSummaryEntry> false_death_event(int dead, int survivor, const 
 
 /// Returns the summary entry for an unexpected node death. If the node logged an error event in the 5 s
 /// before its death, the entry describes that event, because it usually shows the cause.
-CaseSummaryEntry entry_of_death(const Finding& finding, const std::vector<Event>& events) {
+CaseSummaryEntry summary_entry_for_node_death(const Finding& finding, const std::vector<Event>& events) {
   const Event* chosen = nullptr;
   for (const Event& e : events) {
     if (e.node != finding.nodes.at(0)) continue;
-    if (e.at <= *finding.at && *finding.at - e.at < 5s && mark_of(e) == Mark::bad) {
+    if (e.at <= *finding.at && *finding.at - e.at < 5s && timeline_symbol_of(e) == TimelineSymbol::bad) {
       chosen = &e;
       break;
     }
-    if (e.is(event_type::kDeath) && e.at == *finding.at) chosen = &e;
+    if (e.is(event_type::kNodeDied) && e.at == *finding.at) chosen = &e;
   }
   if (chosen == nullptr) return {*finding.at, finding.text};
   return {chosen->at, fmt::format("node{} {}", chosen->node, label_of(*chosen)), chosen->node,
@@ -50,8 +51,8 @@ CaseSummaryEntry entry_of_death(const Finding& finding, const std::vector<Event>
 
 /// Returns the summary entry for a finding whose exact time is known. Returns nullopt for other findings,
 /// such as failed assertions, which show only the effect of an earlier problem.
-std::optional<CaseSummaryEntry> entry_of(const Finding& finding, const CaseResult& result,
-                                         const std::vector<Event>& events) {
+std::optional<CaseSummaryEntry> summary_entry_for_finding(const Finding& finding, const CaseResult& result,
+                                                          const std::vector<Event>& events) {
   switch (finding.kind) {
     case FindingKind::kernel_report:
       for (const CaseKernelReport& report : result.kernel_reports)
@@ -60,16 +61,16 @@ std::optional<CaseSummaryEntry> entry_of(const Finding& finding, const CaseResul
                                   report.node, first_line(report)};
       return {};
     case FindingKind::death:
-      return entry_of_death(finding, events);
+      return summary_entry_for_node_death(finding, events);
     case FindingKind::missing_death:
       return CaseSummaryEntry{*finding.at,
                               fmt::format("node{} should have died by {} by now, but it is still running",
                                           finding.nodes.at(0), finding.expected)};
     case FindingKind::interval:
-      return CaseSummaryEntry{*finding.at, one_line(finding.text, 300)};
+      return CaseSummaryEntry{*finding.at, to_truncated_line(finding.text, 300)};
     case FindingKind::audit:
-      if (finding.audit == kNoWriteAfterFence && finding.nodes.size() == 2)
-        if (auto entry = false_death_event(finding.nodes[0], finding.nodes[1], events)) return entry;
+      if (finding.audit == kNoWriteAfterFenceAuditName && finding.nodes.size() == 2)
+        if (auto entry = find_false_node_down_event(finding.nodes[0], finding.nodes[1], events)) return entry;
       if (!finding.at) return {};
       return CaseSummaryEntry{*finding.at, "audit: " + finding.seen};
     default:
@@ -83,7 +84,7 @@ std::vector<CaseSummaryEntry> case_actions(const std::vector<Event>& events) {
   std::vector<CaseSummaryEntry> out;
   for (const Event& e : events) {
     const bool step = e.is(event_type::kCaseStep);
-    if (!step && mark_of(e) != Mark::fault) continue;
+    if (!step && timeline_symbol_of(e) != TimelineSymbol::fault) continue;
     if (e.is(event_type::kLinkPolicy)) continue;  // network_fault covers all links at once
     std::string text = label_of(e);
     if (e.node > 0) text = fmt::format("node{}: {}", e.node, text);
@@ -106,7 +107,7 @@ std::vector<std::string> case_expectations(const CaseResult& result, const std::
                                 seconds("to_ns")));
     }
   for (const Interval& i : result.intervals)
-    if (i.lower || i.upper) out.push_back(fmt::format("{}: {}", i.name, bounds_of(i)));
+    if (i.lower || i.upper) out.push_back(fmt::format("{}: {}", i.name, interval_bounds_text(i)));
   out.emplace_back("no other node dies, no kernel reports a fault, and the volumes are clean afterwards");
   return out;
 }
@@ -116,10 +117,12 @@ std::optional<CaseSummaryEntry> first_problem(const CaseResult& result, const st
   const std::vector<Finding> findings = findings_of(result, events);
   std::optional<CaseSummaryEntry> first;
   for (const Finding& finding : findings)
-    if (auto entry = entry_of(finding, result, events); entry && (!first || entry->at < first->at))
+    if (auto entry = summary_entry_for_finding(finding, result, events);
+        entry && (!first || entry->at < first->at))
       first = std::move(entry);
   if (first || findings.empty()) return first;
-  return CaseSummaryEntry{findings.front().at.value_or(result.ended), one_line(findings.front().text, 300)};
+  return CaseSummaryEntry{findings.front().at.value_or(result.ended),
+                          to_truncated_line(findings.front().text, 300)};
 }
 
 }  // namespace o2lab

@@ -15,8 +15,8 @@ namespace o2lab {
 struct CaseSummaryEntry {
   TimePoint at;
   std::string text;
-  int node = 0;           ///< node whose console log shows the problem; 0 if none
-  std::string line = {};  ///< text by which to find the problem in that node's console log
+  int node = 0;                   ///< node whose console log shows the problem; 0 if none
+  std::string console_line = {};  ///< text by which to find the problem in that node's console log
 };
 
 /// Returns the steps and injected faults of a case, in order. `events` are the events of the case.

@@ -14,7 +14,7 @@ namespace story_test {
 using testing::HasSubstr;
 
 std::vector<Event> events_of(size_t number) {
-  return split_events(example_run(), example_events())[number].read();
+  return split_events_by_case(example_run(), example_events())[number].read();
 }
 
 TEST(CaseSummary, FirstProblemIsTheEarliestFinding) {
@@ -101,8 +101,9 @@ TEST(CaseSummary, ShowsAuditFindings) {
       "audit",
       {{"name", "no_write_after_fence"}, {"findings", {"node 2 wrote 4096 bytes 3.2 s after it"}}}};
   EXPECT_EQ(first_problem(c, {audit})->text, "audit: node 2 wrote 4096 bytes 3.2 s after it");
-  EXPECT_EQ(mark_of(audit), Mark::bad);
-  EXPECT_EQ(mark_of(Event{{}, 0, "judge", "audit", {{"findings", nlohmann::json::array()}}}), Mark::hidden);
+  EXPECT_EQ(timeline_symbol_of(audit), TimelineSymbol::bad);
+  EXPECT_EQ(timeline_symbol_of(Event{{}, 0, "judge", "audit", {{"findings", nlohmann::json::array()}}}),
+            TimelineSymbol::hidden);
 }
 
 TEST(CaseSummary, DatesAuditFindingsToTheirStart) {
@@ -181,12 +182,12 @@ TEST(CaseSummary, NetworkFaultIsOneLine) {
 TEST(EventDisplay, UsesTheRulesThenKeywords) {
   const Event up{{}, 1, "trace", "o2hb_node_event", {{"class", "global"}, {"event", "up"}, {"node", "3"}}};
   EXPECT_EQ(label_of(up), "node 3 is up");
-  EXPECT_EQ(mark_of(up), Mark::good);
+  EXPECT_EQ(timeline_symbol_of(up), TimelineSymbol::good);
   const Event region{{}, 1, "trace", "o2hb_node_event", {{"class", "region"}, {"event", "up"}}};
-  EXPECT_EQ(mark_of(region), Mark::hidden);
+  EXPECT_EQ(timeline_symbol_of(region), TimelineSymbol::hidden);
   const Event stays{
       {}, 1, "console", "quorum_decision", {{"title", "not fencing this node, heartbeating: 4"}}};
-  EXPECT_EQ(mark_of(stays), Mark::info);
+  EXPECT_EQ(timeline_symbol_of(stays), TimelineSymbol::info);
   const Event decided{
       {},
       1,
@@ -194,13 +195,13 @@ TEST(EventDisplay, UsesTheRulesThenKeywords) {
       "o2quo_decision",
       {{"verdict", "stay"}, {"connected", "3"}, {"heartbeating", "4"}, {"reason", "majority"}}};
   EXPECT_EQ(label_of(decided), "quorum: stays, 3 of 4 connected (majority)");
-  EXPECT_EQ(mark_of(decided), Mark::info);
+  EXPECT_EQ(timeline_symbol_of(decided), TimelineSymbol::info);
   const Event goes{{}, 1, "console", "quorum_decision", {{"title", "fencing this node because"}}};
-  EXPECT_EQ(mark_of(goes), Mark::bad);
+  EXPECT_EQ(timeline_symbol_of(goes), TimelineSymbol::bad);
   EXPECT_EQ(label_of(Event{{}, 2, "fault", "clock_step", {{"seconds", 3600}}}), "clock stepped by +3600 s");
   EXPECT_EQ(label_of(Event{{}, 2, "fault", "clock_step", {{"seconds", -90}}}), "clock stepped by -90 s");
   const Event new_fault{{}, 2, "fault", "gamma_ray", {{"state", "on"}}};
-  EXPECT_EQ(mark_of(new_fault), Mark::fault);
+  EXPECT_EQ(timeline_symbol_of(new_fault), TimelineSymbol::fault);
   EXPECT_EQ(label_of(new_fault), "gamma ray: on");
 }
 

@@ -21,7 +21,7 @@ RunResult run_with_suite(int failed) {
   RunResult run = example_run();
   run.cases.resize(1);
   CaseResult& suite = run.cases.front();
-  suite.suite = kSuiteOfUser;
+  suite.suite = kExternalSuiteName;
   suite.name = "Demo";
   CaseResult test = suite;
   test.name = "Demo/fine";
@@ -41,8 +41,8 @@ TEST(SuiteTests, AreInEveryReport) {
   const RunResult run = run_with_suite(1);
   EXPECT_THAT(junit_xml(run), HasSubstr("name=\"Demo/t0\""));
   EXPECT_THAT(junit_xml(run), HasSubstr("&lt;stale&gt; &amp; \xEF\xBF\xBD"));
-  EXPECT_THAT(ktap(run), HasSubstr("not ok 3 Demo/t0"));
-  const std::string page = index_html(run, split_events(run, {}), {});
+  EXPECT_THAT(results_as_ktap(run), HasSubstr("not ok 3 Demo/t0"));
+  const std::string page = index_html(run, split_events_by_case(run, {}), {});
   EXPECT_THAT(page, HasSubstr("id=\"Suite.Demo/t0\""));
   EXPECT_THAT(page, HasSubstr("href=\"#Suite.Demo/t0\""));
   EXPECT_THAT(page, Not(HasSubstr("#Suite.Demo/fine"))) << "what passed leads to the suite";

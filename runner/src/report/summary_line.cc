@@ -7,25 +7,26 @@
 
 namespace o2lab {
 
-Counts count(const std::vector<CaseResult>& cases) {
-  Counts n;
+VerdictCounts count_results(const std::vector<CaseResult>& cases) {
+  VerdictCounts n;
   for (const CaseResult& c : cases) {
     if (c.verdict == Verdict::pass) ++n.passed;
     if (c.verdict == Verdict::skip) ++n.skipped;
     if (c.verdict == Verdict::error) ++n.errors;
     if (c.failed()) ++n.failed;
-    if (c.failed_as_expected()) ++n.expected;
+    if (c.failed_as_expected()) ++n.expected_failures;
     if (c.attempts > 1) ++n.retried;
   }
   return n;
 }
 
-std::string summary_line(const Counts& counts) {
-  return fmt::format("{} passed, {} failed, {} skipped{}", counts.passed, counts.failed, counts.skipped,
-                     counts.expected == 0 ? "" : fmt::format(", {} failed as expected", counts.expected));
+std::string summary_line(const VerdictCounts& counts) {
+  return fmt::format(
+      "{} passed, {} failed, {} skipped{}", counts.passed, counts.failed, counts.skipped,
+      counts.expected_failures == 0 ? "" : fmt::format(", {} failed as expected", counts.expected_failures));
 }
 
-std::string took(const RunResult& run) {
+std::string run_duration_text(const RunResult& run) {
   const auto clock = run.host.find("clock");
   const auto wall = run.host.find("wall_s");
   if (clock == run.host.end() || wall == run.host.end()) return human(run.duration);

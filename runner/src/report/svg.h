@@ -24,10 +24,10 @@ std::vector<Event> timeline_events(const CaseResult& result, const std::vector<E
 
 /// Data for the timeline of one case.
 struct TimelineData {
-  std::vector<Event> shown;  ///< the events to draw, selected by timeline_events()
-  std::vector<Span> spans;
-  std::map<int, std::vector<TimePoint>> beats;  ///< heartbeat writes that reached the disk, by node
-  std::optional<TimePoint> first_problem;
+  std::vector<Event> shown_events;  ///< the events to draw, selected by timeline_events()
+  std::vector<Span> state_spans;
+  std::map<int, std::vector<TimePoint>> heartbeats;  ///< heartbeat writes that reached the disk, by node
+  std::optional<TimePoint> first_problem_time;
 };
 
 /// Draws the timeline of a case, in seconds from its start. The timeline has lanes for the case, each node,
@@ -38,6 +38,6 @@ std::string timeline_svg(const CaseResult& result, const TimelineData& view);
 
 /// Returns the SVG <defs> element with the shapes of the timeline's event symbols. Each HTML page must
 /// include it once.
-std::string timeline_symbols();
+std::string timeline_svg_symbol_defs();
 
 }  // namespace o2lab

@@ -11,7 +11,7 @@
 #include "base/valid_text.h"
 
 namespace o2lab {
-std::string strip_terminal(std::string_view text) {
+std::string strip_terminal_escapes(std::string_view text) {
   std::string out;
   out.reserve(text.size());
   for (size_t i = 0; i < text.size(); ++i) {
@@ -33,9 +33,9 @@ std::string strip_terminal(std::string_view text) {
   return out;
 }
 
-std::string html(std::string_view text) {
+std::string escape_html(std::string_view text) {
   std::string out;
-  for (const char c : xml_chars(text)) {
+  for (const char c : to_valid_xml_text(text)) {
     switch (c) {
       case '&':
         out += "&amp;";
@@ -59,7 +59,7 @@ std::string html(std::string_view text) {
   return out;
 }
 
-std::string href(std::string_view path) {
+std::string percent_encode_path(std::string_view path) {
   std::string out;
   for (const char c : path) {
     const bool is_unreserved = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
@@ -74,7 +74,7 @@ std::string href(std::string_view path) {
   return slashes == std::string::npos || slashes < 2 ? out : out.substr(slashes - 1);
 }
 
-std::string full_reason(const CaseResult& result) {
+std::string full_failure_reason(const CaseResult& result) {
   if (result.messages.empty()) return result.reason();
   const std::string& text = result.messages.front().text;
   return result.failure == FailureClass::none ? text : fmt::format("{}: {}", name_of(result.failure), text);
@@ -104,7 +104,7 @@ std::string tail(std::string_view text, size_t lines) {
   return std::string(text.substr(at + 1));
 }
 
-std::string bounds_of(const Interval& i) {
+std::string interval_bounds_text(const Interval& i) {
   if (i.lower && i.upper && *i.lower > Duration::zero())
     return fmt::format("{} to {}", human(*i.lower), human(*i.upper));
   if (i.upper) return "at most " + human(*i.upper);
@@ -112,7 +112,7 @@ std::string bounds_of(const Interval& i) {
   return "not bounded";
 }
 
-std::string roughly(Duration duration) {
+std::string approximate_duration(Duration duration) {
   const double s = to_seconds(duration);
   return s < 120 ? fmt::format("{:.0f} s", std::ceil(s / 10) * 10)
                  : fmt::format("{:.0f} min", std::round(s / 60));

@@ -12,20 +12,20 @@
 namespace o2lab {
 
 /// Removes terminal control sequences (ECMA-48 CSI and OSC) and carriage returns from console text.
-std::string strip_terminal(std::string_view text);
+std::string strip_terminal_escapes(std::string_view text);
 
 /// Escapes text for HTML, also within quoted attributes. Also replaces characters that are not allowed in
 /// XML.
-std::string html(std::string_view text);
+std::string escape_html(std::string_view text);
 
 /// Returns the failure class and the complete first message. The first line alone is not enough, because
 /// GoogleTest prints the compared values in later lines.
-std::string full_reason(const CaseResult& result);
+std::string full_failure_reason(const CaseResult& result);
 
 /// Percent-encodes a relative path for an HTML href attribute. Encodes all bytes except '/' and the
 /// unreserved characters of RFC 3986, so that the path can neither end the attribute nor start with a URL
 /// scheme.
-std::string href(std::string_view path);
+std::string percent_encode_path(std::string_view path);
 
 /// First line of a kernel report, as on the console.
 std::string first_line(const CaseKernelReport& report);
@@ -36,10 +36,10 @@ std::string tail(std::string_view text, size_t lines);
 
 /// Formats the bounds of an interval: "4.00 s to 10.00 s", "at most 10.00 s" or "not bounded". A lower bound
 /// of zero is ignored.
-std::string bounds_of(const Interval& interval);
+std::string interval_bounds_text(const Interval& interval);
 
 /// Formats a duration rounded to minutes. Below two minutes, rounds up to a multiple of ten seconds.
-std::string roughly(Duration duration);
+std::string approximate_duration(Duration duration);
 
 /// Name of the host of a run; empty if unknown.
 std::string host_of(const RunResult& run);

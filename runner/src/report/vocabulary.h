@@ -9,11 +9,11 @@
 namespace o2lab {
 
 /// The symbol of an event in the timeline. Hidden events are left out to keep the timeline readable.
-enum class Mark { hidden, step, fault, bad, good, info };
+enum class TimelineSymbol { hidden, step, fault, bad, good, info };
 
 /// Returns the symbol that represents an event in the timeline. The symbol comes from the table of display
 /// rules. For an event without a rule, keywords in the event's kind, such as "panic", determine the symbol.
-Mark mark_of(const Event& event);
+TimelineSymbol timeline_symbol_of(const Event& event);
 
 /// Returns a short description of an event: the label from its display rule, the text of a step, or else its
 /// kind and most important field.
@@ -21,6 +21,6 @@ std::string label_of(const Event& event);
 
 /// Returns the name of the timeline lane (horizontal band) in which an event is drawn: "nodeN", "wire" (the
 /// network), "disk" or "case".
-std::string lane_of(const Event& event);
+std::string timeline_lane_of(const Event& event);
 
 }  // namespace o2lab

@@ -23,17 +23,17 @@ void write_case_reports(const CaseResult& result, const fs::path& run_dir) {
 
 void write_run_reports(const RunResult& run, const std::vector<CaseEvents>& case_events,
                        const fs::path& run_dir, ReportExtras extras) {
-  read_case_files(run, run_dir, extras);
+  collect_heartbeats_and_console_logs(run, run_dir, extras);
   constexpr size_t kPageBytes = 8 << 20;
   size_t pages = 1;
-  const OverflowPages overflow_pages{kPageBytes, [&](const std::string& name, const std::string& text) {
-                                       write_file(run_dir / name, text);
-                                       ++pages;
-                                     }};
+  const OverflowPageWriter overflow_pages{kPageBytes, [&](const std::string& name, const std::string& text) {
+                                            write_file(run_dir / name, text);
+                                            ++pages;
+                                          }};
   const std::vector<std::pair<const char*, std::function<std::string()>>> files = {
       {"run.json", [&] { return run_json(run); }},
       {"results.json", [&] { return results_json(run); }},
-      {"results.ktap", [&] { return ktap(run); }},
+      {"results.ktap", [&] { return results_as_ktap(run); }},
       {"junit.xml", [&] { return junit_xml(run); }},
       {"index.html", [&] { return index_html(run, case_events, extras, overflow_pages); }},
   };

@@ -46,7 +46,7 @@ void ActivityLine::clear() {
   shown_ = false;
 }
 
-void ActivityLine::said(TimePoint now) {
+void ActivityLine::restart_interval(TimePoint now) {
   const std::lock_guard lock(mutex_);
   last_ = now;
 }

@@ -25,7 +25,7 @@ class ActivityLine {
   /// Erases the line. Call it before printing anything else to the terminal.
   void clear();
   /// Restarts the one-minute interval. Call it after printing something else.
-  void said(TimePoint now = Clock::now());
+  void restart_interval(TimePoint now = Clock::now());
 
  private:
   const size_t columns_;

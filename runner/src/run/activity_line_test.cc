@@ -15,7 +15,7 @@ TEST(ActivityLine, PrintsOneLinePerMinuteWithoutATerminal) {
   std::vector<std::string> printed;
   ActivityLine line(0, [&](const std::string& text) { printed.push_back(text); });
   const TimePoint start = Clock::now();
-  line.said(start);
+  line.restart_interval(start);
   for (int second = 1; second < 130; ++second)
     line.show(fmt::format("{} s", second), start + std::chrono::seconds(second));
   line.clear();
@@ -27,7 +27,7 @@ TEST(ActivityLine, PrintsNothingWhileThereIsOtherOutput) {
   ActivityLine line(0, [&](const std::string& text) { printed.push_back(text); });
   const TimePoint start = Clock::now();
   for (int second = 1; second < 300; ++second) {
-    if (second % 50 == 0) line.said(start + std::chrono::seconds(second));
+    if (second % 50 == 0) line.restart_interval(start + std::chrono::seconds(second));
     line.show("x", start + std::chrono::seconds(second));
   }
   EXPECT_THAT(printed, IsEmpty());

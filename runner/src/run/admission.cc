@@ -40,16 +40,18 @@ constexpr uint64_t kMinKasanMemory = 512 << 20;
 
 HostResources resources_of(const CaseSpec& spec, const Topology& topology,
                            const std::string& flavour_of_run) {
-  if (spec.nodes == 0) return {kServers * (kMemoryOfServer + kQemuOverhead), kServers * kWeightOfServer};
+  if (spec.nodes == 0)
+    return {kMaxDebianServers * (kMemoryOfServer + kQemuOverhead), kMaxDebianServers * kWeightOfServer};
   const std::map<int, std::string> others = kernels_in(spec, topology, flavour_of_run);
-  const uint64_t memory = KernelRef(flavour_in(spec, flavour_of_run)).has_kasan()
+  const uint64_t memory = KernelRef(effective_flavour(spec, flavour_of_run)).has_kasan()
                               ? std::max<uint64_t>(topology.memory, kMinKasanMemory)
                               : topology.memory;
   HostResources out{static_cast<uint64_t>(spec.nodes) * (memory + kQemuOverhead), 0};
   for (int node = 1; node <= spec.nodes; ++node) {
     const auto other = others.find(node);
     const bool slow =
-        KernelRef(other == others.end() ? flavour_in(spec, flavour_of_run) : other->second).is_instrumented();
+        KernelRef(other == others.end() ? effective_flavour(spec, flavour_of_run) : other->second)
+            .is_instrumented();
     out.vcpus +=
         topology.vcpus * (slow ? kBusyNodeWeight : 1) * (topology.image == "default" ? 1 : kBusyNodeWeight);
   }
@@ -65,14 +67,14 @@ int parallel_workers(int jobs, Accel accel) {
 
 Admission Admission::of_this_host(const std::string& flavour_of_run, const std::string& topology_of_run) {
   const auto cores = static_cast<int>(::sysconf(_SC_NPROCESSORS_ONLN));
-  const HostResources host{host_memory("MemAvailable") / 5 * 4, cores * kVcpusPerCore};
+  const HostResources host{meminfo_bytes("MemAvailable") / 5 * 4, cores * kVcpusPerCore};
   const auto busy = [](const HostResources& next) {
-    return load_per_cpu() > kMaxLoadPerCore || next.memory > host_memory("MemAvailable") / 5 * 4;
+    return load_per_cpu() > kMaxLoadPerCore || next.memory > meminfo_bytes("MemAvailable") / 5 * 4;
   };
   auto topologies = std::make_shared<std::map<std::string, Topology>>();
   return {host,
           [topologies, flavour_of_run, topology_of_run](const RegisteredCase& one) {
-            const std::string name = topology_in(one.spec, topology_of_run);
+            const std::string name = effective_topology_name(one.spec, topology_of_run);
             const auto [at, is_new] = topologies->try_emplace(name);
             if (is_new) at->second = find_topology(name);
             return resources_of(one.spec, at->second, flavour_of_run);

@@ -17,10 +17,10 @@ namespace {
 
 /// Removes and returns the entries that go into the first line: the entries that apply to all cases, or else
 /// the most frequent entry.
-std::vector<std::string> take_main_lines(std::vector<SetupLines::Line>& lines) {
+std::vector<std::string> take_main_lines(std::vector<RunSetupDescription::Line>& lines) {
   std::vector<std::string> out;
   while (!lines.empty() && (out.empty() || lines.front().cases.empty())) {
-    out.push_back(one_line(lines.front().text, 1000));
+    out.push_back(to_truncated_line(lines.front().text, 1000));
     lines.erase(lines.begin());
   }
   return out;
@@ -32,11 +32,11 @@ class TrialPreview {
   explicit TrialPreview(const RunOptions& options) : options_(options) {}
 
   CaseResult result_of(const RegisteredCase& one, const Trial& trial) {
-    const CaseSpec spec = case_for(one, trial).spec;
+    const CaseSpec spec = case_with_trial_overrides(one, trial).spec;
     const Topology topology = topology_of_case(spec, options_.topology);
     CaseResult result = result_without_run(spec);
     result.cluster = cluster_settings(topology, spec.nodes);
-    result.flavour = flavour_in(spec, options_.flavour);
+    result.flavour = effective_flavour(spec, options_.flavour);
     std::map<int, const KernelBuild*> others;
     for (const auto& [node, name] : kernels_in(spec, topology, options_.flavour))
       others[node] = &kernel(name);
@@ -57,15 +57,15 @@ class TrialPreview {
 }  // namespace
 
 std::string first_lines(const fs::path& run_dir, const RunResult& run) {
-  SetupLines lines = setup_lines(run);
+  RunSetupDescription lines = describe_run_setup(run);
   const std::vector<std::string> kernels = take_main_lines(lines.kernels);
   std::string out = fmt::format("o2lab: {}, kernel{} {}, ", run_dir.native(), kernels.size() > 1 ? "s" : "",
                                 fmt::join(kernels, " and "));
   for (const std::string& cluster : take_main_lines(lines.clusters)) out += cluster + ", ";
   out += run.accel + "\n";
-  for (const SetupLines::Line& line : lines.kernels)
-    out += fmt::format("o2lab: for {}: kernel {}\n", line.cases, one_line(line.text, 1000));
-  for (const SetupLines::Line& line : lines.clusters)
+  for (const RunSetupDescription::Line& line : lines.kernels)
+    out += fmt::format("o2lab: for {}: kernel {}\n", line.cases, to_truncated_line(line.text, 1000));
+  for (const RunSetupDescription::Line& line : lines.clusters)
     out += fmt::format("o2lab: for {}: {}\n", line.cases, line.text);
   return out;
 }

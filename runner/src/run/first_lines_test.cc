@@ -76,7 +76,7 @@ TEST(FirstLines, NameBothKernelsOfAComparison) {
 TEST(FirstLines, EveryReportOfAStoredRunHasTheSameFacts) {
   const auto run = nlohmann::json(run_of({case_on("a", "debian", kUnpatched)})).get<RunResult>();
   EXPECT_EQ(run.kernel.description, kPatched);
-  for (const std::string& text : {console_summary(run, "r"), junit_xml(run), ktap(run),
+  for (const std::string& text : {console_summary(run, "r"), junit_xml(run), results_as_ktap(run),
                                   index_html(run, std::vector<CaseEvents>(1), {})}) {
     EXPECT_THAT(text, HasSubstr(kUnpatched));
     EXPECT_THAT(text, HasSubstr(kO2cb));

@@ -25,7 +25,7 @@ void show_in_gtest(const CaseResult& result, const CaseSpec& spec) {
   if (result.failed_as_expected()) GTEST_SKIP() << "failed as expected: " << result.expected;
   for (const Finding& message : result.messages) {
     // GoogleTest writes the text to --gtest_output without checking it.
-    const std::string text = valid_utf8(message.text);
+    const std::string text = to_valid_utf8(message.text);
     if (!message.file.empty())
       ADD_FAILURE_AT(message.file.c_str(), message.line) << text;
     else

@@ -12,14 +12,15 @@ void ensure_kernel_built(const fs::path& repository, const std::string& kernel, 
   // there.
   std::error_code error;
   const bool is_copy = fs::is_directory(fs::symlink_status(KernelRef(kernel).dir(repository), error));
-  if (KernelRef(kernel).is_built_on_demand() && !is_copy && flavour_problem(repository, kernel).empty())
+  if (KernelRef(kernel).is_built_on_demand() && !is_copy && flavour_error(repository, kernel).empty())
     build_kernel(repository, kernel, stop, progress);
   load_kernel(repository, kernel);
 }
 
-std::string lacks(const fs::path& repository, const std::string& kernel, const CaseSpec& spec) {
+std::string unsuitable_kernel_reason(const fs::path& repository, const std::string& kernel,
+                                     const CaseSpec& spec) {
   if (!spec.kernels.empty()) return "the case runs different kernels on its nodes";
-  return lacks_part(load_kernel(repository, kernel), spec.from_part);
+  return missing_part_reason(load_kernel(repository, kernel), spec.from_part);
 }
 
 std::string tested_part(const KernelBuild& kernel, const CaseSpec& spec) {

@@ -19,7 +19,8 @@ void ensure_kernel_built(const fs::path& repository, const std::string& kernel, 
 
 /// Returns why running a case on this kernel is pointless; empty if it is not. An expected failure is not
 /// such a reason, because the purpose of the run may be to reproduce that failure.
-std::string lacks(const fs::path& repository, const std::string& kernel, const CaseSpec& spec);
+std::string unsuitable_kernel_reason(const fs::path& repository, const std::string& kernel,
+                                     const CaseSpec& spec);
 
 /// Returns the part of the series that the case tests on this kernel; empty if this Linux version already has
 /// the fix.

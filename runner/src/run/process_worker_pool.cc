@@ -152,8 +152,8 @@ void ProcessWorkerPool::poll_workers() {
     WorkerProcess& worker = *polled[i];
     forward_stderr(worker);
     if (fds[2 * i].revents == 0) continue;
-    const bool open = worker.lines.fill();
-    while (const auto message = worker.lines.next()) on_message(worker, *message);
+    const bool open = worker.lines.read_more();
+    while (const auto message = worker.lines.next_message()) on_message(worker, *message);
     if (!open) on_worker_exit(worker);
   }
 }
@@ -196,7 +196,7 @@ void ProcessWorkerPool::on_trial_end(WorkerProcess& worker, CaseResult result) {
   line_.clear();
   worker.last = std::exchange(worker.current, std::nullopt);
   deliver_result(*strategy_, *worker.last, std::move(result));
-  line_.said();
+  line_.restart_interval();
 }
 
 void ProcessWorkerPool::on_worker_exit(WorkerProcess& worker) {
@@ -264,7 +264,7 @@ void ProcessWorkerPool::finish(Strategy& strategy) {
   result_.duration = Clock::now() - result_.started;
   // This process has no lab, so its clock is the host's clock.
   result_.host["wall_s"] = fmt::format("{:.2f}", to_seconds(result_.duration));
-  result_.host["runner_cpu_s"] = fmt::format("{:.2f}", runner_cpu_ + to_seconds(own_cpu()));
+  result_.host["runner_cpu_s"] = fmt::format("{:.2f}", runner_cpu_ + to_seconds(own_cpu_time()));
   result_.host["qemu_cpu_s"] = fmt::format("{:.2f}", qemu_cpu_);
 }
 

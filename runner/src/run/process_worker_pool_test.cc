@@ -23,8 +23,8 @@ using testing::UnorderedElementsAre;
 int fake_worker(int number, int fd, const StopFd& stop) {
   JsonLines lines(fd);
   lines.send({{"ready", RunResult{}}});
-  while (lines.fill())
-    while (const auto message = lines.next()) {
+  while (lines.read_more())
+    while (const auto message = lines.next_message()) {
       const auto trial = message->at("trial").get<Trial>();
       CaseResult result = result_without_run(find_case(trial.test)->spec);
       if (result.name == "Dies") ::raise(SIGKILL);

@@ -38,11 +38,11 @@ void write_reports(EndedRun& run, const Strategy::Conclusion& conclusion) {
   }
   try {
     ReportExtras extras;
-    extras.section = conclusion.html_section;
-    const std::vector<CaseEvents> parts = split_events(run.result, std::move(run.events));
+    extras.extra_section_html = conclusion.html_section;
+    const std::vector<CaseEvents> parts = split_events_by_case(run.result, std::move(run.events));
     // The history recognises a special run, such as a bisection, by the conclusion's files. Without them, the
     // run must stay out of the history.
-    if (complete) extras.past = remember(run.result, run.dir, parts);
+    if (complete) extras.earlier_results = store_in_history(run.result, run.dir, parts);
     write_run_reports(run.result, parts, run.dir, std::move(extras));
   } catch (const std::exception& error) {
     run.write_errors.emplace_back(error.what());
@@ -52,7 +52,7 @@ void write_reports(EndedRun& run, const Strategy::Conclusion& conclusion) {
 /// Writes the reports and prints the conclusion. Returns its exit code, or 3 after a fatal error or a write
 /// error, because verdicts do not count without a complete record.
 int publish(EndedRun& run, const Strategy::Conclusion& conclusion, const std::string& fatal_error) {
-  run.result = with_tests(run.result, run.dir);
+  run.result = with_suite_tests_as_cases(run.result, run.dir);
   write_reports(run, conclusion);
   if (conclusion.print_summary)
     fmt::print(conclusion.out, "{}",
@@ -78,9 +78,9 @@ void Strategy::run(WorkerPool& pool) {
 
 int run_trials(Strategy& strategy, RunOptions options, WorkerPool::Limits limits, const StopFd& stop) {
   if (options.run_id.empty()) options.run_id = new_run_id();
-  if (options.keep) limits.trial_timeout = Duration::zero();
+  if (options.keep_failed_nodes) limits.trial_timeout = Duration::zero();
   ProcessWorkerPool pool([&](int number, int fd) { return serve_trials(options, stop, number, fd); },
-                         options.results / options.run_id, limits, stop);
+                         options.results_dir / options.run_id, limits, stop);
   strategy.on_start(pool);
   std::fflush(stdout);
   strategy.run(pool);
@@ -92,14 +92,15 @@ int run_trials(Strategy& strategy, RunOptions options, WorkerPool::Limits limits
 
   Journal& journal = pool.journal();
   EndedRun run{std::move(pool.result()), pool.run_dir()};
-  std::string events_error = join_events(run.dir, run.events, journal.starts() > 0 ? &journal : nullptr);
+  std::string events_error =
+      join_events_error(run.dir, run.events, journal.session_count() > 0 ? &journal : nullptr);
   if (events_error.empty()) events_error = pool.timeline_error();
   if (!events_error.empty())
     run.write_errors.push_back(
         fmt::format("{}: the file is incomplete: {}", (run.dir / "events.jsonl").native(), events_error));
   const int code = publish(run, conclusion, pool.interrupted() ? "" : pool.fatal_error());
   // With exit code 3, reports may be missing. The journal then stays open, so that --resume writes them.
-  if (run.result.unfinished.empty() && code != 3) journal.end();
+  if (run.result.unfinished.empty() && code != 3) journal.mark_run_finished();
   return pool.interrupted() ? kInterrupted : code;
 }
 

@@ -13,8 +13,8 @@ namespace o2lab {
 
 CappedFile::CappedFile(const fs::path& path, uint64_t kept_bytes)
     : fd_(::open(path.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0644)),
-      kept_(kept_bytes),
-      released_(kept_bytes) {
+      bytes_kept_at_each_end_(kept_bytes),
+      hole_end_offset_(kept_bytes) {
   if (!fd_) fail_errno(fmt::format("create {}", path.native()));
 }
 
@@ -33,38 +33,40 @@ std::string CappedFile::read(uint64_t from, uint64_t to, uint64_t max) const {
 
 uint64_t CappedFile::read_new_lines(const std::function<void(std::string_view)>& on_line) {
   constexpr uint64_t kBlock = 1 << 16;
-  for (const uint64_t end = size(); read_ < end;) {
-    const std::string block = read(read_, std::min(end, read_ + kBlock), kBlock);
+  for (const uint64_t end = size(); read_offset_ < end;) {
+    const std::string block = read(read_offset_, std::min(end, read_offset_ + kBlock), kBlock);
     if (block.empty()) break;
-    read_ += block.size();
+    read_offset_ += block.size();
     for (std::string_view rest = block; !rest.empty();) {
       const size_t newline = rest.find('\n');
-      partial_line_ += rest.substr(0, std::min(newline, kMaxLine - partial_line_.size()));
+      partial_line_ += rest.substr(0, std::min(newline, kMaxLineBytes - partial_line_.size()));
       if (newline == std::string_view::npos) break;
       on_line(partial_line_);
       partial_line_.clear();
       rest.remove_prefix(newline + 1);
     }
   }
-  return read_;
+  return read_offset_;
 }
 
-void CappedFile::release_middle(uint64_t size) {
-  if (size <= released_ + kept_) return;
-  // If the file system cannot punch holes, the space is freed only by cut_middle().
-  ::fallocate(fd_.get(), FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, static_cast<off_t>(kept_),
-              static_cast<off_t>(size - 2 * kept_));
-  released_ = size - kept_;
+void CappedFile::punch_hole_between_head_and_tail(uint64_t size) {
+  if (size <= hole_end_offset_ + bytes_kept_at_each_end_) return;
+  // If the file system cannot punch holes, the space is freed only by shrink_to_head_and_tail().
+  ::fallocate(fd_.get(), FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE,
+              static_cast<off_t>(bytes_kept_at_each_end_),
+              static_cast<off_t>(size - 2 * bytes_kept_at_each_end_));
+  hole_end_offset_ = size - bytes_kept_at_each_end_;
 }
 
-void CappedFile::cut_middle() noexcept {
+void CappedFile::shrink_to_head_and_tail() noexcept {
   const uint64_t whole = size();
-  if (whole <= 2 * kept_) return;
-  const std::string end =
-      fmt::format("\n[o2lab: {} bytes omitted]\n", whole - 2 * kept_) + read(0, whole, kept_);
-  const ssize_t written = ::pwrite(fd_.get(), end.data(), end.size(), static_cast<off_t>(kept_));
+  if (whole <= 2 * bytes_kept_at_each_end_) return;
+  const std::string end = fmt::format("\n[o2lab: {} bytes omitted]\n", whole - 2 * bytes_kept_at_each_end_) +
+                          read(0, whole, bytes_kept_at_each_end_);
+  const ssize_t written =
+      ::pwrite(fd_.get(), end.data(), end.size(), static_cast<off_t>(bytes_kept_at_each_end_));
   [[maybe_unused]] const int ignored =
-      ::ftruncate(fd_.get(), static_cast<off_t>(kept_) + std::max<ssize_t>(written, 0));
+      ::ftruncate(fd_.get(), static_cast<off_t>(bytes_kept_at_each_end_) + std::max<ssize_t>(written, 0));
 }
 
 }  // namespace o2lab

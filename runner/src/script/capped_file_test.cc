@@ -18,15 +18,16 @@ TEST(CappedFile, ReadsEachLineOnceAndKeepsBothEnds) {
   std::vector<std::string> lines;
   const auto append = [&](const std::string& text) {
     std::ofstream(path, std::ios::app) << text;
-    file.release_middle(file.read_new_lines([&](std::string_view line) { lines.emplace_back(line); }));
+    file.punch_hole_between_head_and_tail(
+        file.read_new_lines([&](std::string_view line) { lines.emplace_back(line); }));
   };
   append("first\nsec");
   append("ond\n" + std::string(100000, 'x'));
   append("\nfinal\n");
   EXPECT_THAT(lines,
-              testing::ElementsAre("first", "second", std::string(CappedFile::kMaxLine, 'x'), "final"));
+              testing::ElementsAre("first", "second", std::string(CappedFile::kMaxLineBytes, 'x'), "final"));
   EXPECT_EQ(file.read(0, file.size(), 3), "al\n");
-  file.cut_middle();
+  file.shrink_to_head_and_tail();
   EXPECT_EQ(read_file(path), "first\n\n[o2lab: 100008 bytes omitted]\nfinal\n");
 }
 

@@ -27,18 +27,19 @@ namespace o2lab {
 
 namespace {
 
-constexpr int kDefaultTimeout = 900;  ///< the default time limit of a script, in seconds
+constexpr int kDefaultScriptTimeoutSeconds = 900;  ///< the default time limit of a script, in seconds
 /// The maximum number of script commands that are added to the timeline, which is kept in memory. Failure
 /// messages still name later commands.
 constexpr int kMaxTimelineSteps = 10000;
 
 /// One "# Key: value" line of a script's header, with methods that parse the value.
-struct Entry : ScriptSetting {
+struct HeaderSetting : ScriptSetting {
   int number(int min, int max) const {
     int out = 0;
     const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), out);
     if (error != std::errc() || end != value.data() + value.size() || out < min || out > max)
-      fail(ErrorKind::input, "{}: {}: \"{}\": use a number from {} to {}", place, key, value, min, max);
+      fail(ErrorKind::input, "{}: {}: \"{}\": use a number from {} to {}", file_and_line, key, value, min,
+           max);
     return out;
   }
 
@@ -52,7 +53,7 @@ struct Entry : ScriptSetting {
       if (node.starts_with("node")) std::from_chars(node.data() + 4, node.data() + node.size(), number);
       if (fmt::format("node{}", number) != node || number < 1 || number > 16 || sign >= word.size() - 1)
         fail(ErrorKind::input, "{}: {}: \"{}\": write node2=KERNEL, and separate several entries with spaces",
-             place, key, word);
+             file_and_line, key, word);
       out[number] = word.substr(sign + 1);
     }
     return out;
@@ -60,66 +61,66 @@ struct Entry : ScriptSetting {
 };
 
 /// Returns the parser of each setting, by its key in lower case. The timeout is only validated here;
-/// timeout_of() reads it.
-const std::map<std::string, void (*)(CaseSpec&, const Entry&)>& setting_parsers() {
-  static const std::map<std::string, void (*)(CaseSpec&, const Entry&)> all{
-      {"guards", [](CaseSpec& spec, const Entry& e) { spec.guards = e.value; }},
-      {"nodes", [](CaseSpec& spec, const Entry& e) { spec.nodes = e.number(1, 16); }},
-      {"volumes", [](CaseSpec& spec, const Entry& e) { spec.volumes = e.number(0, 4); }},
+/// script_timeout() reads it.
+const std::map<std::string, void (*)(CaseSpec&, const HeaderSetting&)>& setting_parsers() {
+  static const std::map<std::string, void (*)(CaseSpec&, const HeaderSetting&)> all{
+      {"guards", [](CaseSpec& spec, const HeaderSetting& e) { spec.guards = e.value; }},
+      {"nodes", [](CaseSpec& spec, const HeaderSetting& e) { spec.nodes = e.number(1, 16); }},
+      {"volumes", [](CaseSpec& spec, const HeaderSetting& e) { spec.volumes = e.number(0, 4); }},
       {"format",
-       [](CaseSpec& spec, const Entry& e) {
+       [](CaseSpec& spec, const HeaderSetting& e) {
          if (const std::string message = format_error(e.value); !message.empty())
-           fail(ErrorKind::input, "{}: Format: \"{}\": {}", e.place, e.value, message);
+           fail(ErrorKind::input, "{}: Format: \"{}\": {}", e.file_and_line, e.value, message);
          spec.format = e.value;
        }},
-      {"topology", [](CaseSpec& spec, const Entry& e) { spec.topology = e.value; }},
-      {"kernel", [](CaseSpec& spec, const Entry& e) { spec.flavour = e.value; }},
-      {"kernels", [](CaseSpec& spec, const Entry& e) { spec.kernels = e.kernels(); }},
+      {"topology", [](CaseSpec& spec, const HeaderSetting& e) { spec.topology = e.value; }},
+      {"kernel", [](CaseSpec& spec, const HeaderSetting& e) { spec.flavour = e.value; }},
+      {"kernels", [](CaseSpec& spec, const HeaderSetting& e) { spec.kernels = e.kernels(); }},
       {"ready",
-       [](CaseSpec& spec, const Entry& e) {
+       [](CaseSpec& spec, const HeaderSetting& e) {
          const std::optional<Ready> ready = ready_named(lower_case(e.value));
          if (!ready)
            fail(ErrorKind::input,
-                "{}: Ready: \"{}\": use booted, o2cb, heartbeat, mounted, pacemaker or managed", e.place,
-                e.value);
+                "{}: Ready: \"{}\": use booted, o2cb, heartbeat, mounted, pacemaker or managed",
+                e.file_and_line, e.value);
          spec.ready = *ready;
        }},
       {"mode",
-       [](CaseSpec& spec, const Entry& e) {
+       [](CaseSpec& spec, const HeaderSetting& e) {
          if (lower_case(e.value) != "disk" && lower_case(e.value) != "user")
-           fail(ErrorKind::input, "{}: Mode: \"{}\": use disk or user", e.place, e.value);
+           fail(ErrorKind::input, "{}: Mode: \"{}\": use disk or user", e.file_and_line, e.value);
          spec.heartbeat_mode = lower_case(e.value) == "user" ? HeartbeatMode::user : HeartbeatMode::disk;
-         if (spec.heartbeat_mode == HeartbeatMode::user) spec.from_part = series_part::kUserMode;
+         if (spec.heartbeat_mode == HeartbeatMode::user) spec.from_part = series_part::kFirstUserModePart;
        }},
       {"stack",
-       [](CaseSpec& spec, const Entry& e) {
+       [](CaseSpec& spec, const HeaderSetting& e) {
          spec.any_stack = lower_case(e.value) == "any";
          if (spec.any_stack) return;
          spec.stack = lower_case(e.value);
          if (const std::string message = stack_error(spec.stack, kDefaultFileSystem); !message.empty())
-           fail(ErrorKind::input, "{}: Stack: {}, or any", e.place, message);
+           fail(ErrorKind::input, "{}: Stack: {}, or any", e.file_and_line, message);
        }},
       {"fs",
-       [](CaseSpec& spec, const Entry& e) {
+       [](CaseSpec& spec, const HeaderSetting& e) {
          OnFileSystem(lower_case(e.value))(spec);
-         if (const std::string message = file_system_error(spec.file_system); !message.empty())
-           fail(ErrorKind::input, "{}: Fs: {}", e.place, message);
+         if (const std::string message = file_system_name_error(spec.file_system); !message.empty())
+           fail(ErrorKind::input, "{}: Fs: {}", e.file_and_line, message);
        }},
       {"selection",
-       [](CaseSpec& spec, const Entry& e) {
+       [](CaseSpec& spec, const HeaderSetting& e) {
          if (lower_case(e.value) != "lab-test" && lower_case(e.value) != "nightly")
-           fail(ErrorKind::input, "{}: Selection: \"{}\": use lab-test or nightly", e.place, e.value);
+           fail(ErrorKind::input, "{}: Selection: \"{}\": use lab-test or nightly", e.file_and_line, e.value);
          spec.selection = lower_case(e.value) == "nightly" ? Selection::nightly : Selection::ci;
        }},
-      {"timeout", [](CaseSpec&, const Entry& e) { e.number(1, 86400); }},
+      {"timeout", [](CaseSpec&, const HeaderSetting& e) { e.number(1, 86400); }},
   };
   return all;
 }
 
-Duration timeout_of(const ScriptHeader& header) {
+Duration script_timeout(const ScriptHeader& header) {
   for (const ScriptSetting& one : header.settings)
-    if (one.key == "Timeout") return std::chrono::seconds(Entry{one}.number(1, 86400));
-  return std::chrono::seconds(kDefaultTimeout);
+    if (one.key == "Timeout") return std::chrono::seconds(HeaderSetting{one}.number(1, 86400));
+  return std::chrono::seconds(kDefaultScriptTimeoutSeconds);
 }
 
 /// Returns the stack of a script. A script that names only a file system gets the first stack that can mount
@@ -131,11 +132,11 @@ std::string stack_of_script(const CaseSpec& spec) {
       if (stack_error(row.name, spec.file_system).empty() &&
           has_pacemaker(row.mounted) == has_pacemaker(spec.ready))
         return row.name;
-  return stack_in(spec);
+  return effective_stack(spec);
 }
 
-void refuse_ignored_negation(const fs::path& file, std::string_view text) {
-  if (const int line = parse_script(text).ignored_negation; line > 0)
+void reject_negated_commands(const fs::path& file, std::string_view text) {
+  if (const int line = parse_script(text).first_ineffective_negation_line; line > 0)
     fail(ErrorKind::input, "{}:{}: bash ignores the result of `! COMMAND`: write `refuse COMMAND`",
          file.native(), line);
 }
@@ -153,17 +154,17 @@ std::string lab_id() {
 }
 
 /// Returns the nodes that died after this position in the timeline.
-std::set<int> dead_nodes(Lab& lab, size_t since) {
+std::set<int> nodes_dead_since(Lab& lab, size_t since) {
   std::set<int> out;
   for (const Event& death :
-       lab.events().since(since, [](const Event& e) { return e.is(event_type::kDeath); }))
+       lab.events().since(since, [](const Event& e) { return e.is(event_type::kNodeDied); }))
     out.insert(death.node);
   return out;
 }
 
 void run_script(Lab& lab) {
   const fs::path script = lab.spec().file;
-  const ScriptHeader header = read_header(script, parse_script(read_text(script)));
+  const ScriptHeader header = read_header(script, parse_script(read_user_text_file(script)));
   for (const Finding& warning : header.warnings) lab.record().warn(warning);
   const LabControl control(lab.cluster().plan().runtime_dir, lab);
   const size_t begin = lab.events().position();
@@ -178,11 +179,11 @@ void run_script(Lab& lab) {
                    ++steps;
                    lab.step(step);
                  }});
-  lab.wait_until(script.filename().native() + " to end", timeout_of(header), [&] {
+  lab.wait_until(script.filename().native() + " to end", script_timeout(header), [&] {
     const bool ended = run.poll();
-    return Seen{ended, lab.record().step()};
+    return PredicateResult{ended, lab.record().step()};
   });
-  if (const std::optional<Finding> failure = run.failure(dead_nodes(lab, begin)))
+  if (const std::optional<Finding> failure = run.failure(nodes_dead_since(lab, begin)))
     lab.record().fail(FailureClass::expectation, *failure);
   for (const Finding& warning : run.warnings()) lab.record().warn(warning);
 }
@@ -204,7 +205,7 @@ std::string camel_case(std::string_view text) {
   return out;
 }
 
-void require_new_name(const char* command, const std::string& name) {
+void require_valid_name(const char* command, const std::string& name) {
   const bool plain = std::all_of(name.begin(), name.end(), [](char c) {
     return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-';
   });
@@ -221,10 +222,10 @@ CaseSpec script_spec(const fs::path& script, std::string_view text) {
   spec.real_time = true;  // the script uses the host's clock
   spec.guards = "the steps of " + script.filename().native() + " succeed";
   for (const ScriptSetting& one : read_header(script, parse_script(text)).settings)
-    setting_parsers().at(lower_case(one.key))(spec, Entry{one});
+    setting_parsers().at(lower_case(one.key))(spec, HeaderSetting{one});
   if (!spec.stack.empty() || spec.file_system != kDefaultFileSystem) {
     try {
-      put_on_stack(spec, stack_of_script(spec), std::string(spec.file_system));
+      set_case_stack(spec, stack_of_script(spec), std::string(spec.file_system));
     } catch (const Error& error) {
       fail(ErrorKind::input, "{}: {}", script.native(), error.what());
     }
@@ -240,7 +241,7 @@ CaseSpec script_spec(const fs::path& script, std::string_view text) {
 CaseSpec load_script(const fs::path& script) {
   std::error_code error;
   if (!fs::is_regular_file(script, error)) fail(ErrorKind::input, "{}: no such script", script.native());
-  const std::string text = read_text(script);
+  const std::string text = read_user_text_file(script);
   if (text.find_first_not_of(" \t\r\n") == std::string::npos)
     fail(ErrorKind::input, "{}: the script is empty", script.native());
   // If lines end in CR alone, bash reads the whole file as one comment, and the case would pass.
@@ -248,10 +249,10 @@ CaseSpec load_script(const fs::path& script) {
     fail(ErrorKind::input,
          "{}: the script contains a NUL or a CR within a line: save it as UTF-8 with LF line endings",
          script.native());
-  refuse_ignored_negation(script, text);
-  for (const ScriptFile& file : files_beside(script, text))
+  reject_negated_commands(script, text);
+  for (const ScriptFile& file : files_used_by_script(script, text))
     if (const fs::path path = script.parent_path() / file.name; file.sourced)
-      refuse_ignored_negation(path, read_text(path));
+      reject_negated_commands(path, read_user_text_file(path));
   return script_spec(fs::absolute(script), text);
 }
 

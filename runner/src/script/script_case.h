@@ -42,6 +42,6 @@ const std::vector<RegisteredCase>& invalid_scripts();
 std::string camel_case(std::string_view text);
 
 /// Throws ErrorKind::input unless `name` is valid for a new case or bug. The message starts with `command`.
-void require_new_name(const char* command, const std::string& name);
+void require_valid_name(const char* command, const std::string& name);
 
 }  // namespace o2lab

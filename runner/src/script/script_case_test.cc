@@ -16,7 +16,7 @@ namespace script_case_test {
 using testing::HasSubstr;
 
 std::string refused(std::string_view text) {
-  return refusal_of([&] { script_spec("steps.sh", text); });
+  return input_error_of([&] { script_spec("steps.sh", text); });
 }
 
 TEST(ScriptCase, ReadyManagedImpliesTheStackTopologyAndUserMode) {
@@ -109,8 +109,8 @@ TEST(ScriptCase, FileSystemAloneChoosesItsStack) {
   write_file(dir.path() / "on-gfs2.sh", "# Fs: gfs2\nnode1 true\n");
   const std::string name = register_script(dir.path() / "on-gfs2.sh");
   EXPECT_EQ(find_case(name)->spec.stack, "dlm");
-  EXPECT_THAT(choose_stacks({{"dlm"}, {}}, {name}, false), testing::ElementsAre(name));
-  EXPECT_THAT(choose_stacks({{}, {"gfs2"}}, {name}, false), testing::ElementsAre(name));
+  EXPECT_THAT(select_case_variants({{"dlm"}, {}}, {name}, false), testing::ElementsAre(name));
+  EXPECT_THAT(select_case_variants({{}, {"gfs2"}}, {name}, false), testing::ElementsAre(name));
   EXPECT_THAT(refused("# Stack: o2cb\n# Fs: gfs2\n"), HasSubstr("gfs2 does not run on the stack o2cb"));
 }
 
@@ -118,7 +118,7 @@ TEST(ScriptCase, AllShippedScriptsLoad) {
   int count = 0;
   for (const fs::directory_entry& bug : fs::directory_iterator(repository_root() / "cases/bugs"))
     if (const fs::path script = bug.path() / "steps.sh"; fs::exists(script)) {
-      EXPECT_EQ(refusal_of([&] { load_script(script); }), "accepted");
+      EXPECT_EQ(input_error_of([&] { load_script(script); }), "accepted");
       EXPECT_TRUE(read_header(script, parse_script(read_file(script))).warnings.empty()) << script;
       ++count;
     }
@@ -146,10 +146,10 @@ TEST(ScriptCase, FilesThatBashWouldMisreadAreRefused) {
   EXPECT_THROW(register_script(dir.path() / "mac.sh"), Error);
   EXPECT_THROW(register_script(dir.path() / "empty.sh"), Error);
   EXPECT_THROW(register_script(dir.path() / "none.sh"), Error);
-  EXPECT_THAT(refusal_of([&] { register_script(dir.path() / "ignored.sh"); }),
+  EXPECT_THAT(input_error_of([&] { register_script(dir.path() / "ignored.sh"); }),
               HasSubstr("ignored.sh:2: bash ignores the result of `! COMMAND`: write `refuse COMMAND`"));
   write_file(dir.path() / "sources.sh", "source \"$(dirname \"$0\")/ignored.sh\"\n");
-  EXPECT_THAT(refusal_of([&] { register_script(dir.path() / "sources.sh"); }),
+  EXPECT_THAT(input_error_of([&] { register_script(dir.path() / "sources.sh"); }),
               HasSubstr("ignored.sh:2: bash ignores"));
 }
 

@@ -14,11 +14,11 @@
 
 namespace o2lab {
 
-class ArithmeticErrors {
+class BashArithmeticErrorScanner {
  public:
   /// `script` is the path of the user's script, and `text` is its content. `run_as` is the path that was
   /// passed to bash, which bash prints in its error messages.
-  ArithmeticErrors(fs::path script, std::string_view text, const fs::path& run_as);
+  BashArithmeticErrorScanner(fs::path script, std::string_view text, const fs::path& run_as);
 
   /// Parses the next line of the script's output.
   void add(std::string_view line);
@@ -30,12 +30,13 @@ class ArithmeticErrors {
   const std::map<int, Finding>& warnings() const { return warnings_; }
 
  private:
-  void start_message(std::string_view line, size_t mark);
+  void begin_bash_error_message(std::string_view line, size_t mark);
 
   const fs::path script_;
-  const std::string run_as_;
-  std::vector<fs::path> sourced_;
-  std::optional<Finding> message_;  ///< bash's latest message, which may continue on the next lines
+  const std::string path_given_to_bash_;
+  std::vector<fs::path> sourced_files_;
+  std::optional<Finding>
+      current_bash_message_;  ///< bash's latest message, which may continue on the next lines
   std::optional<Finding> failure_;
   std::map<int, Finding> warnings_;
 };

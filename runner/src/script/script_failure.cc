@@ -17,13 +17,13 @@ namespace {
 
 /// Commands are shortened to this many characters in messages, so that the reason for the failure fits on the
 /// same terminal line.
-constexpr size_t kCommandColumns = 80;
+constexpr size_t kMaxDisplayedCommandLength = 80;
 
 std::string source_line(const ScriptSource& script, int number) {
   std::istringstream in(script.text);
   std::string line;
   for (int i = 0; i < number; ++i) std::getline(in, line);
-  return one_line(trimmed(line));
+  return to_truncated_line(trimmed(line));
 }
 
 /// Joins the non-blank lines of a text.
@@ -34,8 +34,8 @@ std::string joined_lines(const std::string& text, std::string_view separator) {
   return out;
 }
 
-std::string short_command(const std::string& command) {
-  return one_line(joined_lines(command, "\\n"), kCommandColumns);
+std::string abbreviate_command(const std::string& command) {
+  return to_truncated_line(joined_lines(command, "\\n"), kMaxDisplayedCommandLength);
 }
 
 /// Returns the last non-blank line. If the `nodes` command failed on some nodes, only the output of the first
@@ -50,14 +50,14 @@ std::string last_output_line(const std::string& output, const std::vector<std::s
       continue;
     if (line = trimmed(line); !line.empty()) last = line;
   }
-  return one_line(last);
+  return to_truncated_line(last);
 }
 
 /// Returns the text of a failed command that ran on the host. The text has the variables expanded if the `set
 /// -x` trace contains the command, and is otherwise as written in the script.
-std::string host_command(const ScriptSource& script, const ScriptFailure& failure,
-                         const TracedCommand& last) {
-  const std::vector<ScriptSyntax::Match> matches = script.syntax.find(failure.line, failure.command);
+std::string host_command_text(const ScriptSource& script, const ScriptFailure& failure,
+                              const TracedCommand& last) {
+  const std::vector<ScriptSyntax::Match> matches = script.syntax.find_command(failure.line, failure.command);
   if (matches.empty()) return source_line(script, failure.line);
   const ScriptPipeline& pipeline = *matches.front().pipeline;
   const std::string& name = pipeline.stages.front().name;
@@ -70,7 +70,7 @@ std::string host_command(const ScriptSource& script, const ScriptFailure& failur
 }
 
 /// Describes how a command failed, without naming the command. `output` is the last line of its output.
-std::string outcome_of(const ScriptFailure::Details& details, const std::string& output) {
+std::string describe_command_outcome(const ScriptFailure::Details& details, const std::string& output) {
   const std::string where =
       details.nodes.empty() ? "" : fmt::format(" on {}", fmt::join(details.nodes, ", "));
   const std::string message = output.empty() ? "" : ": " + output;
@@ -81,19 +81,20 @@ std::string outcome_of(const ScriptFailure::Details& details, const std::string&
                              : fmt::format("could not run (exit {}){}", details.code, message);
   if (details.check != "expect" || details.code != 0)
     return fmt::format("failed{} with exit {}{}", where, details.code, message);
-  const std::string printed = one_line(joined_lines(details.head, " / "), 120);
+  const std::string printed = to_truncated_line(joined_lines(details.head, " / "), 120);
   return fmt::format("printed {}{}, expected \"{}\"", printed.empty() ? "nothing" : '"' + printed + '"',
-                     where, one_line(joined_lines(details.argument, " / "), 120));
+                     where, to_truncated_line(joined_lines(details.argument, " / "), 120));
 }
 
-std::string or_nothing_printed(const std::string& line) {
+std::string output_line_or_placeholder(const std::string& line) {
   return line.empty() ? "it printed nothing" : line;
 }
 
 }  // namespace
 
 Finding finding_at_line(const fs::path& file, int line, std::string_view text) {
-  const std::string place = one_line(file.filename().native()) + (line > 0 ? fmt::format(":{}", line) : "");
+  const std::string place =
+      to_truncated_line(file.filename().native()) + (line > 0 ? fmt::format(":{}", line) : "");
   return {fmt::format("{}: {}", place, text), file.native(), line};
 }
 
@@ -101,24 +102,25 @@ Finding describe_failure(const ScriptSource& script, const ScriptFailure& failur
                          const TracedCommand& last) {
   ScriptFailure::Details details;
   details.check = "run";
-  details.code = failure.code;
+  details.code = failure.exit_status;
   if (failure.details) details = *failure.details;
   const std::string command =
-      details.words.empty() ? host_command(script, failure, last) : shell_line(details.words);
+      details.words.empty() ? host_command_text(script, failure, last) : shell_line(details.words);
   const std::string output =
       last_output_line(details.check == "run" ? failure.output : details.tail, details.nodes);
   const char* advice = failure.ended_script ? "" : "; if it may fail, add || true to it";
   Finding finding = finding_at_line(
       script.file, failure.line,
       fmt::format("{}{} {}{}", failure.in_exit_trap && failure.ended_script ? "EXIT trap: " : "",
-                  short_command(command), outcome_of(details, output), advice));
+                  abbreviate_command(command), describe_command_outcome(details, output), advice));
   finding.kind = FindingKind::check;
   finding.expected = details.check == "expect"   ? details.argument
                      : details.check == "refuse" ? "failure"
                                                  : "success";
   finding.seen = output.empty() ? fmt::format("exit {}", details.code) : output;
-  finding.legacy_text = fmt::format("`{}` ended with {}: {}{}", source_line(script, failure.line),
-                                    failure.code, or_nothing_printed(failure.last_log_line), advice);
+  finding.legacy_text =
+      fmt::format("`{}` ended with {}: {}{}", source_line(script, failure.line), failure.exit_status,
+                  output_line_or_placeholder(failure.last_log_line), advice);
   return finding;
 }
 
@@ -129,28 +131,30 @@ Finding describe_exit(const ScriptSource& script, const ExitStatus& status, cons
   // output. After a syntax error or a signal, the last command need not be the cause.
   const bool by_exit = last.text == "exit" || last.text.starts_with("exit ");
   const bool by_last_command = !by_exit && status.signal == 0 && !last.text.empty();
-  const bool in_function = by_exit && end.call_line != 0;
+  const bool in_function = by_exit && end.function_call_line != 0;
   const std::string& output = by_last_command ? end.last_output : end.last_log_line;
-  const std::string where = in_function       ? fmt::format(" in {} (line {})", end.function, last.line)
-                            : by_last_command ? " after " + short_command(last.text)
+  const std::string where = in_function
+                                ? fmt::format(" in {} (line {})", end.function_that_called_exit, last.line)
+                            : by_last_command ? " after " + abbreviate_command(last.text)
                                               : "";
-  Finding finding = finding_at_line(script.file, in_function ? end.call_line : last.line,
+  Finding finding = finding_at_line(script.file, in_function ? end.function_call_line : last.line,
                                     ended + where + (output.empty() ? "" : ": " + output));
   finding.kind = FindingKind::check;
   finding.expected = "success";
   finding.seen = output.empty() ? status.text() : output;
-  finding.legacy_text = fmt::format("{}: {}", ended, or_nothing_printed(end.last_log_line));
+  finding.legacy_text = fmt::format("{}: {}", ended, output_line_or_placeholder(end.last_log_line));
   return finding;
 }
 
-Finding describe_silent_failure(const ScriptSource& script, const ScriptFailure& failure) {
+Finding describe_failure_without_output(const ScriptSource& script, const ScriptFailure& failure) {
   return finding_at_line(
       script.file, failure.line,
-      short_command(host_command(script, failure, {})) +
+      abbreviate_command(host_command_text(script, failure, {})) +
           " ended with exit 1 in $(...), and bash went on; if it may fail, add || true to it");
 }
 
-Finding describe_partial_match(const ScriptSource& script, int line, const std::vector<std::string>& nodes) {
+Finding describe_expect_matching_only_some_nodes(const ScriptSource& script, int line,
+                                                 const std::vector<std::string>& nodes) {
   return finding_at_line(
       script.file, line,
       fmt::format(
@@ -158,10 +162,10 @@ Finding describe_partial_match(const ScriptSource& script, int line, const std::
           fmt::join(nodes, ", ")));
 }
 
-Finding describe_unchecked(const ScriptSource& script, const ScriptPipeline& failed) {
+Finding describe_unchecked_command_failure(const ScriptSource& script, const ScriptPipeline& failed) {
   return finding_at_line(
       script.file, failed.first_line,
-      short_command(failed.text) +
+      abbreviate_command(failed.text) +
           " failed before &&, so bash skipped the rest and went on; use if, or put the commands on separate lines");
 }
 

@@ -32,11 +32,12 @@ Finding describe_exit(const ScriptSource& script, const ExitStatus& status, cons
                       const ScriptEnd& end);
 /// Describes a command in `$(…)` that exited with status 1 and printed no error. This is only a warning
 /// (ScriptFailure::is_warning).
-Finding describe_silent_failure(const ScriptSource& script, const ScriptFailure& failure);
+Finding describe_failure_without_output(const ScriptSource& script, const ScriptFailure& failure);
 /// Describes a call of the script helper `expect` that found its text on `nodes` but not on the other nodes.
-Finding describe_partial_match(const ScriptSource& script, int line, const std::vector<std::string>& nodes);
+Finding describe_expect_matching_only_some_nodes(const ScriptSource& script, int line,
+                                                 const std::vector<std::string>& nodes);
 /// Describes the failure of the command `a` in a list `a && b` whose exit status the script never checks.
-Finding describe_unchecked(const ScriptSource& script, const ScriptPipeline& failed);
+Finding describe_unchecked_command_failure(const ScriptSource& script, const ScriptPipeline& failed);
 /// Returns a finding about a line of the script; line 0 stands for the whole file.
 Finding finding_at_line(const fs::path& file, int line, std::string_view text);
 

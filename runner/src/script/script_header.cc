@@ -40,7 +40,7 @@ const std::map<std::string, std::string>& setting_defaults() {
 
 /// Returns the known setting key that equals `written` or that `written` is a misspelling of. Returns an
 /// empty string if there is none.
-std::string key_resembling(std::string written) {
+std::string find_similar_setting_key(std::string written) {
   std::erase_if(written, [](char c) { return c == ' ' || c == '-' || c == '_'; });
   written = lower_case(written);
   if (written == "fstype" || written == "fss" || !nearest_name(written, {"filesystem"}).empty()) return "Fs";
@@ -60,11 +60,11 @@ std::optional<SettingLine> parse_setting(std::string comment) {
   static const Pattern without_sign(R"(^(#[#\s]*)([A-Za-z]+)(\s+)(?=\S+$))");
   constexpr size_t kLongestKey = 80;
   const std::string start = comment.substr(0, kLongestKey);
-  std::optional<Pattern::Match> match = with_sign.first(start);
-  if (!match) match = without_sign.first(start);
+  std::optional<Pattern::Match> match = with_sign.find_first(start);
+  if (!match) match = without_sign.find_first(start);
   if (!match) return {};
   SettingLine out{match->groups[2], match->groups[3], trimmed(comment.substr(match->groups[0].size())),
-                  key_resembling(match->groups[2])};
+                  find_similar_setting_key(match->groups[2])};
   if (out.key.empty()) return {};
   out.exact = trimmed(match->groups[1]) == "#" && trimmed(out.separator) == ":" &&
               lower_case(out.written_key) == lower_case(out.key);
@@ -73,18 +73,18 @@ std::optional<SettingLine> parse_setting(std::string comment) {
 
 /// Returns true if `value` is so characteristic of the setting `key` that the line is unlikely to be an
 /// ordinary comment.
-bool is_typical_value(const std::string& key, const std::string& value) {
+bool is_typical_value_for_setting(const std::string& key, const std::string& value) {
   static const Pattern number(R"([0-9]{1,5})"),
       kernel(R"((stock|lab|debug|kasan|gcov|debian(-[0-9.]+)?)(@\S+)?)");
   if (value.empty() || value.size() > 200) return false;
   const std::string word = lower_case(value);
-  if (key == "Nodes" || key == "Volumes" || key == "Timeout") return number.whole(word).has_value();
+  if (key == "Nodes" || key == "Volumes" || key == "Timeout") return number.match_whole(word).has_value();
   if (key == "Stack") return word == "any" || stack_error(word, "ocfs2").empty();
   if (key == "Fs") return stack_error("dlm", word).empty();
   if (key == "Ready") return ready_named(word).has_value();
   if (key == "Mode") return word == "disk" || word == "user";
   if (key == "Selection") return word == "lab-test" || word == "nightly";
-  if (key == "Kernel") return kernel.whole(word).has_value();
+  if (key == "Kernel") return kernel.match_whole(word).has_value();
   if (key == "Kernels")
     return word.starts_with("node") && word.find('=') <= std::string_view("node16").size();
   if (key == "Topology")
@@ -95,11 +95,12 @@ bool is_typical_value(const std::string& key, const std::string& value) {
 
 /// Returns the value of a setting line without a trailing remark (in parentheses or after `#`). For the
 /// setting Timeout, the unit is removed as well.
-std::string bare_value(const SettingLine& line) {
+std::string value_without_remark_or_unit(const SettingLine& line) {
   static const Pattern remark(R"(\s[#(])"), seconds(R"(([0-9]+) ?(s|secs?|seconds))");
   std::string value = line.value.substr(0, 256);
-  if (const auto match = remark.first(value)) value = trimmed(value.substr(0, value.find(match->groups[0])));
-  const auto match = seconds.whole(value);
+  if (const auto match = remark.find_first(value))
+    value = trimmed(value.substr(0, value.find(match->groups[0])));
+  const auto match = seconds.match_whole(value);
   return match && line.key == "Timeout" ? match->groups[1] : value;
 }
 
@@ -107,7 +108,7 @@ enum class Meaning { comment, ambiguous, setting };
 
 /// Classifies a "Stack:" or "Fs:" line. Pasted bug reports contain similar lines, such as "Stack: ffff8881…",
 /// "FS: OCFS2 on iSCSI" and "Stack: corosync" (crm_mon).
-Meaning meaning_of_stack_or_fs(const SettingLine& line) {
+Meaning classify_stack_or_fs_line(const SettingLine& line) {
   if (line.written_key == "Fs") return Meaning::setting;
   std::string list = lower_case(line.value);
   std::ranges::replace(list, ',', ' ');
@@ -116,13 +117,13 @@ Meaning meaning_of_stack_or_fs(const SettingLine& line) {
   for (std::string word; in >> word && word.front() != '#';) words.push_back(word);
   if (words.empty() || words.front() == "corosync")
     return words.empty() ? Meaning::comment : Meaning::ambiguous;
-  const auto typical = [&](const std::string& word) { return is_typical_value(line.key, word); };
+  const auto typical = [&](const std::string& word) { return is_typical_value_for_setting(line.key, word); };
   if (std::ranges::all_of(words, typical)) return Meaning::setting;
   const std::string& first = words.front();
   if (words.size() > 1)
     return typical(first) && first != setting_defaults().at(line.key) ? Meaning::ambiguous : Meaning::comment;
   static const Pattern name(R"([a-z][-a-z0-9]{1,11})"), hex(R"([0-9a-f]{4,})");
-  if (first.size() > 12 || !name.whole(first) || hex.whole(first)) return Meaning::comment;
+  if (first.size() > 12 || !name.match_whole(first) || hex.match_whole(first)) return Meaning::comment;
   std::vector<std::string> names;
   for (const StackRow& row : stacks()) names.emplace_back(row.name);
   const bool is_misspelt = line.key == "Stack" && !nearest_name(first, names).empty();
@@ -131,27 +132,28 @@ Meaning meaning_of_stack_or_fs(const SettingLine& line) {
 
 /// Decides whether a misplaced or misspelt line is a setting or an ordinary comment, when its value is not
 /// characteristic of the setting.
-Meaning meaning_of_other_value(const SettingLine& line, const std::string& value) {
+Meaning classify_line_with_untypical_value(const SettingLine& line, const std::string& value) {
   if (trimmed(line.separator) != ":" || value.empty() ||
       lower_case(line.written_key) + "s" == lower_case(line.key))
     return Meaning::comment;
   const std::string first = lower_case(value.substr(0, value.find_first_of(" \t,;")));
-  if (is_typical_value(line.key, first))
+  if (is_typical_value_for_setting(line.key, first))
     return first == setting_defaults().at(line.key) ? Meaning::comment : Meaning::ambiguous;
   const bool has_its_key = line.key == "Topology" || (line.written_key == line.key && line.key != "Stack");
   return has_its_key && first.size() == value.size() ? Meaning::ambiguous : Meaning::comment;
 }
 
-Meaning meaning_of(const SettingLine& line, bool in_header) {
+Meaning classify_as_setting_or_comment(const SettingLine& line, bool in_header) {
   const std::string written = lower_case(line.written_key), key = lower_case(line.key);
   if (line.exact && (line.key == "Stack" || line.key == "Fs") && in_header)
-    return meaning_of_stack_or_fs(line);
+    return classify_stack_or_fs_line(line);
   if (line.exact && in_header) return Meaning::setting;
   if (line.key == "Guards")
     return in_header && trimmed(line.separator) == ":" && written.size() <= key.size() ? Meaning::setting
                                                                                        : Meaning::comment;
-  if (const std::string value = bare_value(line); !is_typical_value(line.key, value))
-    return meaning_of_other_value(line, value);
+  if (const std::string value = value_without_remark_or_unit(line);
+      !is_typical_value_for_setting(line.key, value))
+    return classify_line_with_untypical_value(line, value);
   // Lines such as "# Node 1" and "# Volume: 0" are not settings, but headings for the commands below them.
   const bool has_sign = !trimmed(line.separator).empty();
   if ((!has_sign && written != key) || (!in_header && written + "s" == key)) return Meaning::comment;
@@ -171,7 +173,7 @@ ScriptHeader read_header(const fs::path& script, const ScriptSyntax& syntax) {
     const std::optional<SettingLine> line = parse_setting(comment);
     if (!line) continue;
     const bool in_header = syntax.first_command_line == 0 || number < syntax.first_command_line;
-    const Meaning meaning = meaning_of(*line, in_header);
+    const Meaning meaning = classify_as_setting_or_comment(*line, in_header);
     const std::string place = fmt::format("{}:{}", script.native(), number);
     // The setting "Guards" is accepted anywhere in the script, because it only describes the case and does
     // not affect the run.
@@ -187,9 +189,10 @@ ScriptHeader read_header(const fs::path& script, const ScriptSyntax& syntax) {
               line->key)));
     } else if (meaning == Meaning::setting && lower_case(line->written_key) + "s" == lower_case(line->key)) {
       fail(ErrorKind::input, "{}: {}: write {}", place, line->written_key, line->key);
-    } else if (meaning == Meaning::setting && lower_case(bare_value(*line)) != in_effect[line->key]) {
+    } else if (meaning == Meaning::setting &&
+               lower_case(value_without_remark_or_unit(*line)) != in_effect[line->key]) {
       fail(ErrorKind::input, "{}: this setting would be ignored: write `# {}: {}` above the first command",
-           place, line->key, bare_value(*line));
+           place, line->key, value_without_remark_or_unit(*line));
     }
   }
   return out;

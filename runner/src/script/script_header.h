@@ -14,7 +14,7 @@ namespace o2lab {
 struct ScriptSetting {
   std::string key;  ///< the key of the setting in its documented spelling, such as "Nodes"
   std::string value;
-  std::string place;  ///< location in the script, as "FILE:LINE"
+  std::string file_and_line;  ///< location in the script, as "FILE:LINE"
 };
 
 struct ScriptHeader {

@@ -13,11 +13,11 @@ namespace {
 
 /// The maximum number of failures of background jobs and `$(…)` substitutions that are stored. Only the first
 /// failure that affects the verdict is reported.
-constexpr size_t kMaxFailures = 1000;
-constexpr uint64_t kOutputTail = 4096;
+constexpr size_t kMaxStoredFailures = 1000;
+constexpr uint64_t kMaxOutputTailBytes = 4096;
 
 /// Splits a record into its fields at each `separator`. An empty last field is dropped.
-std::vector<std::string> note_fields(std::string_view text, char separator) {
+std::vector<std::string> split_record_fields(std::string_view text, char separator) {
   std::vector<std::string> out;
   while (!text.empty()) {
     const size_t end = std::min(text.find(separator), text.size());
@@ -29,7 +29,7 @@ std::vector<std::string> note_fields(std::string_view text, char separator) {
 }
 
 template <class Number = int>
-Number note_number(const std::string& text) {
+Number parse_number_or_zero(const std::string& text) {
   Number out = 0;
   std::from_chars(text.data(), text.data() + text.size(), out);
   return out;
@@ -44,80 +44,83 @@ bool is_test_command(const ScriptCommand& command) {
 }
 
 bool is_connection_to_dead_node(const std::set<int>& dead_nodes, const ScriptFailure& failure) {
-  if (failure.code != kNoConnection || dead_nodes.empty()) return false;
-  return failure.function == "nodes" || std::ranges::any_of(dead_nodes, [&](int node) {
-           return failure.function == "node" + std::to_string(node);
+  if (failure.exit_status != kExitCodeNoConnection || dead_nodes.empty()) return false;
+  return failure.helper_function_name == "nodes" || std::ranges::any_of(dead_nodes, [&](int node) {
+           return failure.helper_function_name == "node" + std::to_string(node);
          });
 }
 
 }  // namespace
 
 std::string last_log_line(const CappedFile& log, uint64_t to, uint64_t from) {
-  for (const uint64_t max : {kOutputTail, CappedFile::kKeptBytes}) {
+  for (const uint64_t max : {kMaxOutputTailBytes, CappedFile::kBytesKeptAtEachEnd}) {
     std::string text = log.read(from, to, max);
     text.erase(text.find_last_not_of(" \t\n\v\f\r") + 1);
     const size_t newline = text.rfind('\n');
-    if (newline != std::string::npos || max != kOutputTail || to <= max)
-      return one_line(std::string_view(text).substr(newline + 1, kOutputTail));
+    if (newline != std::string::npos || max != kMaxOutputTailBytes || to <= max)
+      return to_truncated_line(std::string_view(text).substr(newline + 1, kMaxOutputTailBytes));
   }
   return {};
 }
 
-void ScriptNotes::add(std::string_view line) {
-  const std::vector<std::string> fields = note_fields(line, '\t');
-  if (fields.size() >= 9 && fields[0] == "failed") add_failed(fields);
-  if (fields.size() >= 6 && fields[0] == "ended") add_ended(fields);
-  if (fields.size() >= 4 && fields[0] == "ending" && !end_) add_ending(fields);
+void ScriptFailureRecords::add(std::string_view line) {
+  const std::vector<std::string> fields = split_record_fields(line, '\t');
+  if (fields.size() >= 9 && fields[0] == "failed") parse_command_failed_record(fields);
+  if (fields.size() >= 6 && fields[0] == "ended") parse_command_ended_record(fields);
+  if (fields.size() >= 4 && fields[0] == "ending" && !end_) parse_script_exit_record(fields);
   if (fields.size() >= 3 && fields[0] == "exit") {
-    exit_call_line_ = note_number(fields[1]);
-    exit_function_ = fields[2];
+    exit_call_line_ = parse_number_or_zero(fields[1]);
+    function_that_called_exit_ = fields[2];
   }
   if (fields.size() >= 3 && fields[0] == "partial") {
     // The `expect` on this line has now matched on all nodes. Its earlier partial match needs no warning,
     // because the script was only polling.
-    partial_matches_.erase(note_number(fields[1]));
-    if (!fields[2].empty()) partial_matches_[note_number(fields[1])] = note_fields(fields[2], ' ');
+    partly_met_expects_by_line_.erase(parse_number_or_zero(fields[1]));
+    if (!fields[2].empty())
+      partly_met_expects_by_line_[parse_number_or_zero(fields[1])] = split_record_fields(fields[2], ' ');
   }
   if (fields.size() >= 4 && fields[0] == "waited")
-    std::erase_if(failures_, [&](const ScriptFailure& job) { return job.process == note_number(fields[3]); });
+    std::erase_if(failures_,
+                  [&](const ScriptFailure& job) { return job.process == parse_number_or_zero(fields[3]); });
 }
 
 /// Parses a record of type "ending", which lab/steps.bash writes when the script exits. Its fields are the
 /// exit status, and the start and end offsets of the last command's output in the log.
-void ScriptNotes::add_ending(const std::vector<std::string>& fields) {
-  const auto to = note_number<uint64_t>(fields[3]);
-  end_ = {note_number(fields[1]), last_log_line(log_, to, note_number<uint64_t>(fields[2])),
-          last_log_line(log_, to), exit_function_, exit_call_line_};
+void ScriptFailureRecords::parse_script_exit_record(const std::vector<std::string>& fields) {
+  const auto to = parse_number_or_zero<uint64_t>(fields[3]);
+  end_ = {parse_number_or_zero(fields[1]), last_log_line(log_, to, parse_number_or_zero<uint64_t>(fields[2])),
+          last_log_line(log_, to), function_that_called_exit_, exit_call_line_};
 }
 
 /// Parses a record of type "failed", which lab/steps.bash writes for a failed command. Its fields are: line,
 /// exit status, process ID, command, start and end offsets of the output, helper function, PIPESTATUS (only
 /// if the status may be the result of a test), and ScriptFailure::Details.
-void ScriptNotes::add_failed(const std::vector<std::string>& fields) {
+void ScriptFailureRecords::parse_command_failed_record(const std::vector<std::string>& fields) {
   ScriptFailure failure;
-  failure.line = note_number(fields[1]);
-  failure.code = note_number(fields[2]);
-  failure.process = note_number(fields[3]);
-  if (failure.code == 0) {
+  failure.line = parse_number_or_zero(fields[1]);
+  failure.exit_status = parse_number_or_zero(fields[2]);
+  failure.process = parse_number_or_zero(fields[3]);
+  if (failure.exit_status == 0) {
     // A record with exit status 0 is written after `set +e`. For a failed argument of a multi-line command,
     // the record has a later line number than the argument.
-    if (failure.process == script_)
+    if (failure.process == script_pid_)
       std::erase_if(failures_, [&](const ScriptFailure& earlier) {
-        return earlier.process != script_ && earlier.line >= failure.line;
+        return earlier.process != script_pid_ && earlier.line >= failure.line;
       });
     return;
   }
   failure.in_exit_trap = end_.has_value();
-  if (failures_.size() >= kMaxFailures) {
-    if (failure.process != script_) return;
+  if (failures_.size() >= kMaxStoredFailures) {
+    if (failure.process != script_pid_) return;
     failures_.pop_back();
   }
   failure.command = fields[4];
-  const auto to = note_number<uint64_t>(fields[6]);
-  failure.output = log_.read(note_number<uint64_t>(fields[5]), to, kOutputTail);
-  failure.function = fields[7];
+  const auto to = parse_number_or_zero<uint64_t>(fields[6]);
+  failure.output = log_.read(parse_number_or_zero<uint64_t>(fields[5]), to, kMaxOutputTailBytes);
+  failure.helper_function_name = fields[7];
   const Severity severity =
-      fields[8].empty() ? Severity::error : severity_in_substitution(failure, note_fields(fields[8], ' '));
+      fields[8].empty() ? Severity::error
+                        : severity_in_command_substitution(failure, split_record_fields(fields[8], ' '));
   failure.is_warning = severity == Severity::warning;
   const auto on_same_line = [&](const ScriptFailure& earlier) { return earlier.line == failure.line; };
   if (severity == Severity::none || (failure.is_warning && std::ranges::any_of(failures_, on_same_line)))
@@ -126,11 +129,11 @@ void ScriptNotes::add_failed(const std::vector<std::string>& fields) {
   if (fields.size() >= 16)
     failure.details = {fields[9],
                        fields[10],
-                       note_fields(fields[11], ' '),
+                       split_record_fields(fields[11], ' '),
                        fields[12],
                        fields[13],
-                       note_number(fields[14]),
-                       note_fields(fields[15], '\x1f')};
+                       parse_number_or_zero(fields[14]),
+                       split_record_fields(fields[15], '\x1f')};
   failures_.push_back(std::move(failure));
 }
 
@@ -139,14 +142,14 @@ void ScriptNotes::add_failed(const std::vector<std::string>& fields) {
 /// hiding stderr or reading `$?`. Commands in a function or a group are classified individually. Any other
 /// command is an error if it printed a message. Without a message it is a warning, because the command may be
 /// a test.
-ScriptNotes::Severity ScriptNotes::severity_in_substitution(const ScriptFailure& failure,
-                                                            const std::vector<std::string>& statuses) const {
+ScriptFailureRecords::Severity ScriptFailureRecords::severity_in_command_substitution(
+    const ScriptFailure& failure, const std::vector<std::string>& statuses) const {
   const bool printed = !failure.output.empty();
   std::vector<Severity> severities;
-  for (const ScriptSyntax::Match& match : syntax_.find(failure.line, failure.command)) {
+  for (const ScriptSyntax::Match& match : syntax_.find_command(failure.line, failure.command)) {
     if (match.pipeline->stages.size() != statuses.size()) continue;
     Severity& severity = severities.emplace_back(Severity::none);
-    for (size_t i = 0; i < statuses.size() && !match.pipeline->status_is_read; ++i) {
+    for (size_t i = 0; i < statuses.size() && !match.pipeline->exit_status_is_read; ++i) {
       const ScriptCommand& stage = match.pipeline->stages[i];
       if (statuses[i] == "0" || stage.name.empty() || syntax_.functions.contains(stage.name) ||
           is_test_command(stage) || stage.hides_stderr)
@@ -163,8 +166,9 @@ ScriptNotes::Severity ScriptNotes::severity_in_substitution(const ScriptFailure&
 /// Parses a record of type "ended", which lab/steps.bash writes after a command. Its fields are: line, `$?`
 /// before the next command, process ID, command, and the line of the next command. If that line is 0, the
 /// command recorded its own exit status, before any `!` was applied.
-void ScriptNotes::add_ended(const std::vector<std::string>& fields) {
-  const std::vector<ScriptSyntax::Match> matches = syntax_.find(note_number(fields[1]), fields[4]);
+void ScriptFailureRecords::parse_command_ended_record(const std::vector<std::string>& fields) {
+  const std::vector<ScriptSyntax::Match> matches =
+      syntax_.find_command(parse_number_or_zero(fields[1]), fields[4]);
   const auto has_failed = [&](const ScriptSyntax::Match& match) {
     const ScriptPipeline& pipeline = *match.pipeline;
     // Only the last stage of a pipeline is used, because after an earlier stage `$?` still has the exit
@@ -172,28 +176,32 @@ void ScriptNotes::add_ended(const std::vector<std::string>& fields) {
     const bool ends_pipeline =
         std::all_of(pipeline.stages.begin() + static_cast<ptrdiff_t>(match.stage) + 1, pipeline.stages.end(),
                     [](const ScriptCommand& stage) { return stage.words.empty(); });
-    if (!pipeline.unchecked_and || !ends_pipeline || (pipeline.negated && fields[5] == "0")) return false;
+    if (!pipeline.unchecked_and_list || !ends_pipeline || (pipeline.negated && fields[5] == "0"))
+      return false;
     // In a list `a && b`, a function definition or a subshell may have reset `$?` after `a` failed. The
     // failure then shows in the fact that `b` was skipped.
-    const int next_last_line = pipeline.unchecked_and->next_last_line;
-    return note_number(fields[2]) != 0 || (next_last_line != 0 && note_number(fields[5]) > next_last_line);
+    const int next_last_line = pipeline.unchecked_and_list->next_last_line;
+    return parse_number_or_zero(fields[2]) != 0 ||
+           (next_last_line != 0 && parse_number_or_zero(fields[5]) > next_last_line);
   };
   if (!matches.empty() && std::ranges::all_of(matches, has_failed))
-    unchecked_.emplace(matches.front().pipeline->unchecked_and->start, matches.front().pipeline);
+    unchecked_failures_by_position_.emplace(matches.front().pipeline->unchecked_and_list->start,
+                                            matches.front().pipeline);
 }
 
-std::optional<ScriptFailure> ScriptNotes::failure(bool script_succeeded, const std::set<int>& dead_nodes,
-                                                  bool with_exit_trap) const {
+std::optional<ScriptFailure> ScriptFailureRecords::failure(bool script_succeeded,
+                                                           const std::set<int>& dead_nodes,
+                                                           bool with_exit_trap) const {
   const auto counts = [&](const ScriptFailure& one) {
     return !one.is_warning && (with_exit_trap || !one.in_exit_trap);
   };
   int last_line = 0;
   for (const ScriptFailure& one : failures_)
-    if (!script_succeeded && one.process == script_ && counts(one)) last_line = one.line;
+    if (!script_succeeded && one.process == script_pid_ && counts(one)) last_line = one.line;
   for (const ScriptFailure& one : failures_) {
     if (!counts(one)) continue;
     if (last_line != 0 && one.line != last_line) continue;
-    if (one.process != script_ && is_connection_to_dead_node(dead_nodes, one)) continue;
+    if (one.process != script_pid_ && is_connection_to_dead_node(dead_nodes, one)) continue;
     ScriptFailure out = one;
     out.ended_script = last_line != 0;
     return out;
@@ -201,15 +209,15 @@ std::optional<ScriptFailure> ScriptNotes::failure(bool script_succeeded, const s
   return {};
 }
 
-std::vector<ScriptFailure> ScriptNotes::warnings() const {
+std::vector<ScriptFailure> ScriptFailureRecords::warnings() const {
   std::vector<ScriptFailure> out = failures_;
   std::erase_if(out, [](const ScriptFailure& one) { return !one.is_warning; });
   return out;
 }
 
-std::vector<const ScriptPipeline*> ScriptNotes::unchecked_failures() const {
+std::vector<const ScriptPipeline*> ScriptFailureRecords::unchecked_failures() const {
   std::vector<const ScriptPipeline*> out;
-  for (const auto& [start, pipeline] : unchecked_) out.push_back(pipeline);
+  for (const auto& [start, pipeline] : unchecked_failures_by_position_) out.push_back(pipeline);
   return out;
 }
 

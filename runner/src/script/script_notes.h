@@ -31,11 +31,11 @@ struct ScriptFailure {
     std::vector<std::string> words;  ///< the words of the command that the helper ran
   };
   int line = 0;
-  int code = 0;
+  int exit_status = 0;
   pid_t process = 0;
-  std::string command;   ///< the value of BASH_COMMAND; empty if unknown
-  std::string function;  ///< the shell function that failed, such as "node1", "nodes" or "expect"
-  std::string output;    ///< the end of the output that was printed while the command ran
+  std::string command;               ///< the value of BASH_COMMAND; empty if unknown
+  std::string helper_function_name;  ///< the shell function that failed, such as "node1", "nodes" or "expect"
+  std::string output;                ///< the end of the output that was printed while the command ran
   /// the last line of the script's whole output, which any command may have printed
   std::string last_log_line;
   std::optional<Details> details;
@@ -48,19 +48,19 @@ struct ScriptFailure {
 
 /// How a script ended, before its EXIT trap ran.
 struct ScriptEnd {
-  int code = 0;
+  int exit_status = 0;
   std::string last_output;  ///< the last line that the script's last command printed
   /// the last line of the script's whole output, which any command may have printed
   std::string last_log_line;
-  std::string function;  ///< the function that called `exit`, if any
-  int call_line = 0;     ///< the script line from which the function that called `exit` was called
+  std::string function_that_called_exit;  ///< the function that called `exit`, if any
+  int function_call_line = 0;  ///< the script line from which the function that called `exit` was called
 };
 
-class ScriptNotes {
+class ScriptFailureRecords {
  public:
   /// `script` is the process ID of the script's bash. `syntax` and `log` must outlive this object.
-  ScriptNotes(const ScriptSyntax& syntax, const CappedFile& log, pid_t script)
-      : syntax_(syntax), log_(log), script_(script) {}
+  ScriptFailureRecords(const ScriptSyntax& syntax, const CappedFile& log, pid_t script)
+      : syntax_(syntax), log_(log), script_pid_(script) {}
 
   /// Parses the next record that lab/steps.bash has written. The script's output log must still contain the
   /// output that the record refers to.
@@ -75,7 +75,9 @@ class ScriptNotes {
   std::vector<ScriptFailure> warnings() const;
   /// Returns the calls of the script helper `expect` that found their text on some nodes but not on all. The
   /// key is the script line, and the value lists the nodes that printed the text.
-  const std::map<int, std::vector<std::string>>& partial_matches() const { return partial_matches_; }
+  const std::map<int, std::vector<std::string>>& partly_met_expects_by_line() const {
+    return partly_met_expects_by_line_;
+  }
   /// Returns how the script ended. The result is empty if bash ran no EXIT trap, as after `exec` or SIGKILL.
   const std::optional<ScriptEnd>& end() const { return end_; }
   /// Returns each command `a` that failed in a list `a && b` whose exit status the script never checks, in
@@ -83,23 +85,23 @@ class ScriptNotes {
   std::vector<const ScriptPipeline*> unchecked_failures() const;
 
  private:
-  void add_failed(const std::vector<std::string>& fields);
-  void add_ended(const std::vector<std::string>& fields);
-  void add_ending(const std::vector<std::string>& fields);
+  void parse_command_failed_record(const std::vector<std::string>& fields);
+  void parse_command_ended_record(const std::vector<std::string>& fields);
+  void parse_script_exit_record(const std::vector<std::string>& fields);
   enum class Severity { none, warning, error };
-  Severity severity_in_substitution(const ScriptFailure& failure,
-                                    const std::vector<std::string>& statuses) const;
+  Severity severity_in_command_substitution(const ScriptFailure& failure,
+                                            const std::vector<std::string>& statuses) const;
 
   const ScriptSyntax& syntax_;
   const CappedFile& log_;
-  const pid_t script_;
+  const pid_t script_pid_;
   std::vector<ScriptFailure> failures_;
-  std::map<int, std::vector<std::string>> partial_matches_;
+  std::map<int, std::vector<std::string>> partly_met_expects_by_line_;
   std::optional<ScriptEnd> end_;
-  std::string exit_function_;
+  std::string function_that_called_exit_;
   int exit_call_line_ = 0;
   /// The commands `a` that failed in an unchecked list `a && b`, by the offset of the list in the script.
-  std::map<size_t, const ScriptPipeline*> unchecked_;
+  std::map<size_t, const ScriptPipeline*> unchecked_failures_by_position_;
 };
 
 /// Returns the last non-blank line of the log between the offsets `from` and `to`, shortened; empty if there

@@ -16,16 +16,16 @@ namespace {
 
 constexpr const char* kScriptLog = "steps.log";
 constexpr const char* kScriptTrace = "steps.trace";
-constexpr const char* kScriptNotes = "steps.failed";
+constexpr const char* kFailureRecordsFileName = "steps.failed";
 
 ScriptSource load_source(const fs::path& file) {
-  std::string text = read_text(file);
+  std::string text = read_user_text_file(file);
   ScriptSyntax syntax = parse_script(text);
   return {file, std::move(text), std::move(syntax)};
 }
 
 /// Formats line numbers as " 3 4 9 ", which bash can search with a pattern.
-std::string line_list(const std::set<int>& lines) {
+std::string space_separated_line_numbers(const std::set<int>& lines) {
   return fmt::format(" {} ", fmt::join(lines, " "));
 }
 
@@ -35,23 +35,23 @@ ScriptRun::ScriptRun(Options options)
     : options_(std::move(options)),
       source_(load_source(options_.script)),
       scratch_(options_.log_dir),
-      run_as_(file_for_bash()),
+      path_given_to_bash_(prepare_script_file_to_run()),
       log_(options_.log_dir / kScriptLog),
       trace_(options_.log_dir / kScriptTrace),
-      notes_file_(options_.log_dir / kScriptNotes),
-      errors_(source_.file, source_.text, run_as_),
+      failure_records_file_(options_.log_dir / kFailureRecordsFileName),
+      errors_(source_.file, source_.text, path_given_to_bash_),
       process_(start()),
-      notes_(source_.syntax, log_, process_.pid()) {}
+      failure_records_(source_.syntax, log_, process_.pid()) {}
 
 ScriptRun::~ScriptRun() {
   process_.stop_group(5s);
-  for (CappedFile* file : {&log_, &trace_, &notes_file_}) file->cut_middle();
+  for (CappedFile* file : {&log_, &trace_, &failure_records_file_}) file->shrink_to_head_and_tail();
 }
 
 /// Returns the file that bash runs. Normally this is the user's file, so that `$0` and BASH_SOURCE name it. A
 /// file that needs conversion, such as one with CR LF, runs as a copy in a directory of links to its sibling
 /// files.
-fs::path ScriptRun::file_for_bash() const {
+fs::path ScriptRun::prepare_script_file_to_run() const {
   if (read_file(source_.file) == source_.text) return source_.file;
   const fs::path dir = scratch_.path() / "converted";
   fs::create_directory(dir);
@@ -68,22 +68,22 @@ Process ScriptRun::start() const {
   write_file(dir / kScriptName, source_.text);
   std::set<int> and_lines;
   for (const ScriptPipeline& pipeline : source_.syntax.pipelines)
-    for (int line = pipeline.first_line; pipeline.unchecked_and && line <= pipeline.last_line; ++line)
+    for (int line = pipeline.first_line; pipeline.unchecked_and_list && line <= pipeline.last_line; ++line)
       and_lines.insert(line);
-  return Process::start(
-      {.argv = {"bash", run_as_.native()},
-       .env = {{"BASH_ENV", (repository_root() / "lab/steps.bash").native()},
-               {"LANGUAGE", "C"},  // ArithmeticErrors reads the messages of bash
-               {"O2LAB", options_.program.native()},
-               {"O2LAB_ROOT", repository_root().native()},
-               {"O2LAB_LAB", options_.lab_id},
-               {"O2LAB_NODES", std::to_string(options_.nodes)},
-               {"O2LAB_TMP", scratch_.path().native()},
-               {"O2LAB_TRACE", (dir / kScriptTrace).native()},
-               {"O2LAB_NOTES", (dir / kScriptNotes).native()},
-               {"O2LAB_AND_LINES", line_list(and_lines)},
-               {"O2LAB_NON_LOOP_READ_LINES", line_list(source_.syntax.non_loop_read_lines)}},
-       .out = dir / kScriptLog});
+  return Process::start({.argv = {"bash", path_given_to_bash_.native()},
+                         .env = {{"BASH_ENV", (repository_root() / "lab/steps.bash").native()},
+                                 {"LANGUAGE", "C"},  // BashArithmeticErrorScanner reads the messages of bash
+                                 {"O2LAB", options_.program.native()},
+                                 {"O2LAB_ROOT", repository_root().native()},
+                                 {"O2LAB_LAB", options_.lab_id},
+                                 {"O2LAB_NODES", std::to_string(options_.nodes)},
+                                 {"O2LAB_TMP", scratch_.path().native()},
+                                 {"O2LAB_TRACE", (dir / kScriptTrace).native()},
+                                 {"O2LAB_NOTES", (dir / kFailureRecordsFileName).native()},
+                                 {"O2LAB_AND_LINES", space_separated_line_numbers(and_lines)},
+                                 {"O2LAB_NON_LOOP_READ_LINES",
+                                  space_separated_line_numbers(source_.syntax.lines_with_read_outside_loop)}},
+                         .out = dir / kScriptLog});
 }
 
 bool ScriptRun::poll() {
@@ -91,13 +91,15 @@ bool ScriptRun::poll() {
   // The size of the output log is taken before the failure records are read. The records refer to the log, so
   // only output whose records have been read may be discarded.
   const uint64_t printed = log_.size();
-  notes_file_.release_middle(notes_file_.read_new_lines([this](std::string_view line) { notes_.add(line); }));
+  failure_records_file_.punch_hole_between_head_and_tail(
+      failure_records_file_.read_new_lines([this](std::string_view line) { failure_records_.add(line); }));
   // The output log is read as late as possible, because a redirection to `/dev/stderr` in the script
   // truncates the log.
-  if (status_ || printed > CappedFile::kKeptBytes)
+  if (status_ || printed > CappedFile::kBytesKeptAtEachEnd)
     log_.read_new_lines([this](std::string_view line) { errors_.add(line); });
-  log_.release_middle(printed);
-  trace_.release_middle(trace_.read_new_lines([this](std::string_view line) { add_trace_line(line); }));
+  log_.punch_hole_between_head_and_tail(printed);
+  trace_.punch_hole_between_head_and_tail(
+      trace_.read_new_lines([this](std::string_view line) { add_trace_line(line); }));
   return status_.has_value();
 }
 
@@ -107,29 +109,29 @@ void ScriptRun::add_trace_line(std::string_view line) {
   const std::string mark = "+ " + source_.file.filename().native() + ":";
   if (line == "+ end of the script") in_exit_trap_ = true;
   if (!line.starts_with(mark)) return;
-  const std::string step = one_line(line.substr(mark.size()));
+  const std::string step = to_truncated_line(line.substr(mark.size()));
   if (!in_exit_trap_) {
-    std::from_chars(step.data(), step.data() + step.size(), last_.line);
-    last_.text = step.substr(step.find(' ') + 1);
+    std::from_chars(step.data(), step.data() + step.size(), last_traced_command_.line);
+    last_traced_command_.text = step.substr(step.find(' ') + 1);
   }
   options_.on_step("line " + step);
 }
 
 std::optional<Finding> ScriptRun::failure(const std::set<int>& dead_nodes) const {
   if (errors_.failure()) return errors_.failure();
-  const std::optional<ScriptFailure> failed = notes_.failure(status_->ok(), dead_nodes);
+  const std::optional<ScriptFailure> failed = failure_records_.failure(status_->ok(), dead_nodes);
   if (!failed && status_->ok()) return {};
   ScriptEnd whole;
   whole.last_output = whole.last_log_line = last_log_line(log_, log_.size());
-  Finding with_exit_trap =
-      failed ? describe_failure(source_, *failed, last_) : describe_exit(source_, *status_, last_, whole);
-  const std::optional<ScriptEnd>& end = notes_.end();
-  if (!end || end->code == 0 || status_->ok() || status_->signal != 0) return with_exit_trap;
+  Finding with_exit_trap = failed ? describe_failure(source_, *failed, last_traced_command_)
+                                  : describe_exit(source_, *status_, last_traced_command_, whole);
+  const std::optional<ScriptEnd>& end = failure_records_.end();
+  if (!end || end->exit_status == 0 || status_->ok() || status_->signal != 0) return with_exit_trap;
   // The script may have failed before its EXIT trap ran. The patterns of known failures in bug.toml and
   // expected.toml match Finding::legacy_text, which also covers the trap.
-  const std::optional<ScriptFailure> earlier = notes_.failure(false, dead_nodes, false);
-  Finding out = earlier ? describe_failure(source_, *earlier, last_)
-                        : describe_exit(source_, {.code = end->code}, last_, *end);
+  const std::optional<ScriptFailure> earlier = failure_records_.failure(false, dead_nodes, false);
+  Finding out = earlier ? describe_failure(source_, *earlier, last_traced_command_)
+                        : describe_exit(source_, {.code = end->exit_status}, last_traced_command_, *end);
   out.legacy_text = with_exit_trap.legacy_text;
   return out;
 }
@@ -138,17 +140,18 @@ std::vector<Finding> ScriptRun::warnings() const {
   std::vector<Finding> out;
   // The line whose failure ended the script gets no additional warning. For `a && (b)`, the warning would
   // even be wrong, because the exit status of the subshell would be attributed to `a`.
-  const std::optional<ScriptFailure> failed = notes_.failure(status_->ok(), {}, false);
+  const std::optional<ScriptFailure> failed = failure_records_.failure(status_->ok(), {}, false);
   const int failed_line = failed && failed->ended_script ? failed->line : 0;
-  for (const ScriptPipeline* pipeline : notes_.unchecked_failures())
-    if (pipeline->last_line != failed_line) out.push_back(describe_unchecked(source_, *pipeline));
-  for (const ScriptFailure& silent : notes_.warnings())
-    if (silent.line != failed_line) out.push_back(describe_silent_failure(source_, silent));
-  for (const auto& [line, nodes] : notes_.partial_matches())
-    if (line != failed_line) out.push_back(describe_partial_match(source_, line, nodes));
+  for (const ScriptPipeline* pipeline : failure_records_.unchecked_failures())
+    if (pipeline->last_line != failed_line)
+      out.push_back(describe_unchecked_command_failure(source_, *pipeline));
+  for (const ScriptFailure& silent : failure_records_.warnings())
+    if (silent.line != failed_line) out.push_back(describe_failure_without_output(source_, silent));
+  for (const auto& [line, nodes] : failure_records_.partly_met_expects_by_line())
+    if (line != failed_line) out.push_back(describe_expect_matching_only_some_nodes(source_, line, nodes));
   for (const auto& [line, warning] : errors_.warnings())
     if (line != failed_line) out.push_back(warning);
-  if (unix_text(read_file_or_empty(source_.file)) != source_.text)
+  if (normalize_user_text(read_file_or_empty(source_.file)) != source_.text)
     out.push_back(
         finding_at_line(source_.file, 0, "the file changed while bash was reading it: run it again"));
   return out;

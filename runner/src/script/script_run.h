@@ -44,24 +44,24 @@ class ScriptRun {
   const ScriptSource& source() const { return source_; }
 
   // Call the following methods only after the script has ended.
-  /// Returns the finding that fails the case, if any. For `dead_nodes`, see ScriptNotes::failure().
+  /// Returns the finding that fails the case, if any. For `dead_nodes`, see ScriptFailureRecords::failure().
   std::optional<Finding> failure(const std::set<int>& dead_nodes) const;
   std::vector<Finding> warnings() const;
 
  private:
   Process start() const;
-  fs::path file_for_bash() const;
+  fs::path prepare_script_file_to_run() const;
   void add_trace_line(std::string_view line);
 
   const Options options_;
   const ScriptSource source_;
   const TemporaryDir scratch_;
-  const fs::path run_as_;
-  CappedFile log_, trace_, notes_file_;
-  ArithmeticErrors errors_;
+  const fs::path path_given_to_bash_;
+  CappedFile log_, trace_, failure_records_file_;
+  BashArithmeticErrorScanner errors_;
   Process process_;
-  ScriptNotes notes_;
-  TracedCommand last_;  ///< the last command that ran before the script's EXIT trap
+  ScriptFailureRecords failure_records_;
+  TracedCommand last_traced_command_;  ///< the last command that ran before the script's EXIT trap
   bool in_exit_trap_ = false;
   std::optional<ExitStatus> status_;
 };

@@ -53,7 +53,7 @@ class ScriptRunTest : public testing::Test {
       WaitHub().wait(
           text, Deadline::in(60s),
           [&] {
-            return Seen{bash.poll(), ""};
+            return PredicateResult{bash.poll(), ""};
           },
           10ms);
       out.failure = bash.failure(dead_nodes);
@@ -370,7 +370,7 @@ TEST_F(ScriptRunTest, ConnectionMayEndWithItsNode) {
 TEST_F(ScriptRunTest, LogKeepsTheStartAndTheEndOfLargeOutput) {
   const Ended seen = run("echo first\nnode1 'head -c 40M /dev/zero; echo; echo last; false'");
   EXPECT_THAT(seen.text(), EndsWith("failed with exit 1: last"));
-  EXPECT_LT(seen.log.size(), 2 * CappedFile::kKeptBytes + 100);
+  EXPECT_LT(seen.log.size(), 2 * CappedFile::kBytesKeptAtEachEnd + 100);
   EXPECT_TRUE(seen.log.starts_with("first\n") && seen.log.ends_with("\nlast\n"));
   EXPECT_EQ(run("expect ab node1 'printf %065535d 0; echo ab'").text(), "passed") << "across two blocks";
 }

@@ -23,12 +23,12 @@ namespace o2lab {
 namespace {
 
 /// Holds the program that this process runs as a case. It is global because a case body takes no arguments.
-SuiteProgram& program_of_case() {
+SuiteProgram& registered_suite_program() {
   static SuiteProgram program;
   return program;
 }
 
-std::function<void(CaseResult&)>& judge_of_tests() {
+std::function<void(CaseResult&)>& test_judge_callback() {
   static std::function<void(CaseResult&)> judge;
   return judge;
 }
@@ -57,13 +57,13 @@ std::string last_output_line(const fs::path& file) {
     line = text.substr(begin);
     text.resize(begin);
   } while (line.starts_with("o2lab: "));
-  return one_line(line);
+  return to_truncated_line(line);
 }
 
 /// The suite's command, running on one node.
-class Command {
+class SuiteCommand {
  public:
-  Command(const SuiteProgram& program, Lab& lab, Node& node)
+  SuiteCommand(const SuiteProgram& program, Lab& lab, Node& node)
       : node_(node),
         dir_(program.dir),
         files_dir_(lab.cluster().plan().log_dir / ("suite-" + node.name())),
@@ -78,9 +78,9 @@ class Command {
          .env = {{"O2LAB_ROOT", repository_root().native()}},
          .out = output_});
   }
-  Command(const Command&) = delete;
-  Command& operator=(const Command&) = delete;
-  ~Command() { process_->stop_group(2s); }
+  SuiteCommand(const SuiteCommand&) = delete;
+  SuiteCommand& operator=(const SuiteCommand&) = delete;
+  ~SuiteCommand() { process_->stop_group(2s); }
 
   std::string last_line() const { return last_output_line(output_); }
   bool ended() {
@@ -88,8 +88,8 @@ class Command {
     return status_.has_value();
   }
   TestReport report() const {
-    const std::string fetch_error = fetch_written(node_, files_dir_);
-    TestReport out = read_suite({output_, files_dir_, dir_});
+    const std::string fetch_error = fetch_written_files(node_, files_dir_);
+    TestReport out = read_suite_results({output_, files_dir_, dir_});
     if (!fetch_error.empty())
       out.problems.push_back("the files that it has written are lost: " + fetch_error);
     // `prove` names each test by the path that it was given. Strip the suite's directory.
@@ -102,7 +102,7 @@ class Command {
     if (!status_ || status_->ok()) return;
     const std::string last = last_line();
     const std::string last_output = last.empty() ? "it printed nothing" : "its last line: " + last;
-    if (status_->code == kTimedOut && took_ >= limit_)
+    if (status_->code == kExitCodeTimedOut && took_ >= limit_)
       record.fail(FailureClass::timeout,
                   fmt::format("{}: the command had not ended after {:.0f} s (--timeout); {}", node_.name(),
                               to_seconds(limit_), last_output));
@@ -122,14 +122,15 @@ class Command {
   Duration took_{};
 };
 
-using Commands = std::vector<std::unique_ptr<Command>>;
+using Commands = std::vector<std::unique_ptr<SuiteCommand>>;
 
 /// Returns a summary such as "3 of 40 tests failed: a, b, c", or an empty string if no test failed.
-std::string failed_tests(const std::vector<TestResult>& tests) {
+std::string failed_tests_summary(const std::vector<TestResult>& tests) {
   constexpr size_t kMaxNames = 5;
   std::vector<std::string> names;
   for (const TestResult& one : tests)
-    if (one.outcome == TestResult::Outcome::fail && one.known.empty()) names.push_back(one.name);
+    if (one.outcome == TestResult::Outcome::fail && one.known_failure_reason.empty())
+      names.push_back(one.name);
   if (names.empty()) return {};
   const size_t failed = names.size();
   names.resize(std::min(failed, kMaxNames));
@@ -138,14 +139,15 @@ std::string failed_tests(const std::vector<TestResult>& tests) {
 }
 
 /// Reads the test results that the suite's command produced on each node, and merges them into one report.
-TestReport report_of(const Commands& commands, const CaseSpec& spec) {
+TestReport merged_test_report(const Commands& commands, const CaseSpec& spec) {
   TestReport out;
   for (const auto& one : commands) {
     const std::string node_name = commands.size() > 1 ? one->node().name() : "";
     TestReport report = one->report();
     for (TestResult& test : report.tests) {
       if (!node_name.empty()) test.name = node_name + "/" + test.name;
-      if (judge_of_tests()) judge_test(test, spec.suite, spec.name, judge_of_tests());
+      if (test_judge_callback())
+        apply_expected_failures_to_test(test, spec.suite, spec.name, test_judge_callback());
       out.tests.push_back(std::move(test));
     }
     for (const std::string& problem : report.problems)
@@ -156,14 +158,14 @@ TestReport report_of(const Commands& commands, const CaseSpec& spec) {
 
 void run_suite(Lab& lab) {
   constexpr Duration kGracePeriod = 60s;  // time to connect, and to stop a command that timed out
-  const SuiteProgram& program = program_of_case();
+  const SuiteProgram& program = registered_suite_program();
   const fs::path case_dir = lab.cluster().plan().log_dir;
-  bring_suite(lab, program.dir);
-  lab.step(one_line(program.command));
+  install_suite(lab, program.dir);
+  lab.step(to_truncated_line(program.command));
   Commands commands;
   for (Node* node : lab.nodes())
-    if (program.everywhere || node->number() == 1)
-      commands.push_back(std::make_unique<Command>(program, lab, *node));
+    if (program.on_all_nodes || node->number() == 1)
+      commands.push_back(std::make_unique<SuiteCommand>(program, lab, *node));
   try {
     lab.wait_until("the suite to end", program.limit + kGracePeriod, [&] {
       bool all = true;
@@ -172,18 +174,19 @@ void run_suite(Lab& lab) {
       // step.
       const std::string last = commands.front()->last_line();
       if (!last.empty()) lab.record().set_step(last);
-      return Seen{all, ""};
+      return PredicateResult{all, ""};
     });
   } catch (const Error& error) {
     // Keep the results of the tests that have already finished.
-    if (error.kind() != ErrorKind::infra) write_tests(report_of(commands, lab.spec()).tests, case_dir);
+    if (error.kind() != ErrorKind::infra)
+      write_tests_json(merged_test_report(commands, lab.spec()).tests, case_dir);
     throw;
   }
   CaseRecord& record = lab.record();
   record.set_step("");
-  const TestReport report = report_of(commands, lab.spec());
-  write_tests(report.tests, case_dir);
-  const std::string failed = failed_tests(report.tests);
+  const TestReport report = merged_test_report(commands, lab.spec());
+  write_tests_json(report.tests, case_dir);
+  const std::string failed = failed_tests_summary(report.tests);
   for (const auto& one : commands) one->judge(record, !failed.empty());
   if (!failed.empty()) record.fail(FailureClass::expectation, failed);
   for (const std::string& problem : report.problems) record.fail(FailureClass::expectation, problem);
@@ -191,9 +194,9 @@ void run_suite(Lab& lab) {
 
 }  // namespace
 
-std::vector<CaseResult> without_count_of_tests(std::vector<CaseResult> results) {
+std::vector<CaseResult> without_summary_finding(std::vector<CaseResult> results) {
   static const Pattern count("^[0-9]+ of [0-9]+ tests failed: ");
-  const auto is_count = [](const Finding& finding) { return count.first(finding.text).has_value(); };
+  const auto is_count = [](const Finding& finding) { return count.find_first(finding.text).has_value(); };
   CaseResult& suite = results.front();
   if (results.size() > 1 && std::erase_if(suite.messages, is_count) > 0 && suite.counts_as_failure() &&
       std::ranges::all_of(suite.messages, [](const Finding& one) { return one.kind == FindingKind::note; })) {
@@ -203,25 +206,25 @@ std::vector<CaseResult> without_count_of_tests(std::vector<CaseResult> results) 
   return results;
 }
 
-void judge_tests_by(std::function<void(CaseResult&)> judge) {
-  judge_of_tests() = std::move(judge);
+void set_test_judge(std::function<void(CaseResult&)> judge) {
+  test_judge_callback() = std::move(judge);
 }
 
 std::string register_suite(SuiteProgram program, const fs::path& topology) {
   const Topology nodes = load_topology(topology);
   CaseSpec spec;
-  spec.suite = kSuiteOfUser;
+  spec.suite = kExternalSuiteName;
   spec.name = camel_case(program.dir.filename().native());
   if (spec.name.empty()) spec.name = "Program";
   spec.file = program.dir.native();
   spec.line = 1;
-  spec.guards = one_line(program.command) + " succeeds";
+  spec.guards = to_truncated_line(program.command) + " succeeds";
   spec.topology = topology.native();
   spec.nodes = nodes.nodes;
   spec.volumes = nodes.volumes;
   spec.fence_method = nodes.fence_method;
   spec.real_time = true;  // the program uses the host's clock
-  program_of_case() = std::move(program);
+  registered_suite_program() = std::move(program);
   std::string full_name = spec.suite + "." + spec.name;
   register_case(std::move(spec), run_suite, {});
   return full_name;

@@ -38,14 +38,14 @@ std::string host_list(int nodes, const char* separator) {
 
 }  // namespace
 
-std::string bring_script(const fs::path& dir, const std::string& key, int nodes) {
+std::string install_suite_script(const fs::path& dir, const std::string& key, int nodes) {
   return fmt::format(fmt::runtime(kInstallSuiteScript), shell_quoted(dir), key, host_list(nodes, "\n"));
 }
 
-void bring_suite(Lab& lab, const fs::path& dir) {
+void install_suite(Lab& lab, const fs::path& dir) {
   lab.step("bring the suite to all nodes");
-  const std::string script =
-      bring_script(dir, read_file(lab.cluster().plan().runtime_dir / "user_key"), lab.cluster().size());
+  const std::string script = install_suite_script(
+      dir, read_file(lab.cluster().plan().runtime_dir / "user_key"), lab.cluster().size());
   on_each(lab.nodes(), [&](Node& node) { node.sh(script, 60s); });
 }
 
@@ -56,7 +56,7 @@ std::string suite_command(const SuiteProgram& program, int nodes, int node) {
       o2cb_script::device(0), program.command);
 }
 
-std::string fetch_written(Node& node, const fs::path& into) {
+std::string fetch_written_files(Node& node, const fs::path& into) {
   try {
     const CommandResult found = node.run(kArchiveWrittenFilesScript, 60s).check();
     const TemporaryDir staging(into.parent_path());

@@ -11,10 +11,10 @@ namespace o2lab {
 
 /// Mounts a writable copy of the suite's directory on every node. Also installs what MPI needs: an SSH key
 /// for logins between nodes, and the host list.
-void bring_suite(Lab& lab, const fs::path& dir);
+void install_suite(Lab& lab, const fs::path& dir);
 
 /// Returns the script that install_suite() runs on each node. `key` is the private SSH key.
-std::string bring_script(const fs::path& dir, const std::string& key, int nodes);
+std::string install_suite_script(const fs::path& dir, const std::string& key, int nodes);
 
 /// Returns the shell command that runs the suite on this node, in the suite's directory and with its
 /// environment.
@@ -22,6 +22,6 @@ std::string suite_command(const SuiteProgram& program, int nodes, int node);
 
 /// Copies the files that the suite wrote in its directory on this node to `into`, except files above 4 MiB.
 /// Returns an error text, or an empty string on success.
-std::string fetch_written(Node& node, const fs::path& into);
+std::string fetch_written_files(Node& node, const fs::path& into);
 
 }  // namespace o2lab

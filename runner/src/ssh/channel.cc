@@ -7,8 +7,8 @@
 namespace o2lab {
 
 SshChannel::SshChannel(SshSession& session, const std::string& command, Deadline deadline, Sink sink)
-    : session_(session), sink_(std::move(sink)), channel_(ssh_channel_new(session.get())) {
-  if (!channel_) session_.lost("making a channel");
+    : session_(session), output_sink_(std::move(sink)), channel_(ssh_channel_new(session.get())) {
+  if (!channel_) session_.fail_connection_lost("making a channel");
   callbacks_.userdata = this;
   callbacks_.channel_data_function = &SshChannel::on_data;
   callbacks_.channel_exit_status_function = &SshChannel::on_status;
@@ -18,10 +18,10 @@ SshChannel::SshChannel(SshSession& session, const std::string& command, Deadline
   ssh_set_channel_callbacks(channel_.get(), &callbacks_);
   ssh_channel channel = channel_.get();
   if (session_.drive("channel", deadline, [&] { return ssh_channel_open_session(channel); }) != SSH_OK)
-    session_.lost("opening a channel");
+    session_.fail_connection_lost("opening a channel");
   if (session_.drive("exec request", deadline,
                      [&] { return ssh_channel_request_exec(channel, command.c_str()); }) != SSH_OK)
-    session_.lost("asking for a command");
+    session_.fail_connection_lost("asking for a command");
 }
 
 SshChannel::~SshChannel() {
@@ -40,7 +40,7 @@ void SshChannel::send(std::string_view& input) {
     const auto size = static_cast<uint32_t>(std::min<size_t>({input.size(), window, 32768}));
     if (size == 0) return;
     const int sent = ssh_channel_write(channel_.get(), input.data(), size);
-    if (sent == SSH_ERROR && !closed_) session_.lost("writing to a command");
+    if (sent == SSH_ERROR && !closed_) session_.fail_connection_lost("writing to a command");
     if (sent <= 0) return;
     input.remove_prefix(static_cast<size_t>(sent));
   }
@@ -56,11 +56,11 @@ void SshChannel::wait(bool more_to_send, Deadline deadline, int wake) const {
   session_.wait(can_send ? Deadline::in(Duration::zero()) : deadline, wake);
 }
 
-void SshChannel::rethrow() const {
-  if (thrown_) std::rethrow_exception(thrown_);
+void SshChannel::rethrow_sink_exception() const {
+  if (sink_exception_) std::rethrow_exception(sink_exception_);
 }
 
-bool SshChannel::abandon(Duration grace) noexcept try {
+bool SshChannel::terminate_command(Duration grace) noexcept try {
   const Deadline deadline = Deadline::in(grace);
   ssh_channel_request_send_signal(channel_.get(), "TERM");
   ssh_channel_close(channel_.get());
@@ -79,9 +79,10 @@ int SshChannel::on_data(ssh_session, ssh_channel, void* data, uint32_t size, int
                         void* self) noexcept {
   auto* channel = static_cast<SshChannel*>(self);
   try {
-    if (!channel->thrown_) channel->sink_({static_cast<const char*>(data), size}, is_stderr != 0);
+    if (!channel->sink_exception_)
+      channel->output_sink_({static_cast<const char*>(data), size}, is_stderr != 0);
   } catch (...) {
-    channel->thrown_ = std::current_exception();
+    channel->sink_exception_ = std::current_exception();
   }
   return static_cast<int>(size);
 }
@@ -99,7 +100,7 @@ void SshChannel::on_close(ssh_session, ssh_channel, void* self) noexcept {
   static_cast<SshChannel*>(self)->closed_ = true;
 }
 
-void keep_output(CommandResult& result, std::string_view bytes, bool is_error, size_t max_bytes) {
+void append_command_output(CommandResult& result, std::string_view bytes, bool is_error, size_t max_bytes) {
   if (result.out.size() + result.err.size() + bytes.size() > max_bytes)
     fail(ErrorKind::check, "{}: `{}` printed more than {} MiB: redirect its output", result.node,
          shorten(result.command), max_bytes >> 20);

@@ -42,11 +42,11 @@ class SshChannel {
   const std::string& exit_signal() const { return exit_signal_; }
   /// Rethrows any exception that the output callback (the Sink) has thrown. libssh calls the callback from C
   /// code, which exceptions must not cross.
-  void rethrow() const;
+  void rethrow_sink_exception() const;
 
   /// Sends SIGTERM to the command, closes the channel and waits at most `grace` for the server to close it
   /// too. Returns false when it did not: the session is then unusable. Throws nothing.
-  bool abandon(Duration grace) noexcept;
+  bool terminate_command(Duration grace) noexcept;
 
  private:
   static int on_data(ssh_session, ssh_channel, void* data, uint32_t size, int is_stderr, void* self) noexcept;
@@ -60,8 +60,8 @@ class SshChannel {
   };
 
   SshSession& session_;
-  Sink sink_;
-  std::exception_ptr thrown_;
+  Sink output_sink_;
+  std::exception_ptr sink_exception_;
   bool closed_ = false;
   bool eof_sent_ = false;
   int exit_status_ = -1;
@@ -71,6 +71,6 @@ class SshChannel {
 };
 
 /// Appends output of a command to its result. Throws ErrorKind::check if the total would exceed `max_bytes`.
-void keep_output(CommandResult& result, std::string_view bytes, bool is_error, size_t max_bytes);
+void append_command_output(CommandResult& result, std::string_view bytes, bool is_error, size_t max_bytes);
 
 }  // namespace o2lab

@@ -40,7 +40,7 @@ bool listening(uint16_t port) {
 
 }  // namespace
 
-std::string DropbearForTest::missing() {
+std::string DropbearForTest::unavailable_reason() {
   if (::getuid() != 0) return "needs root for a mount namespace";
   if (find_program("dropbear").empty()) return "dropbear (dropbear-bin) is not installed";
   static const bool namespaces =

@@ -16,7 +16,7 @@ namespace o2lab {
 class DropbearForTest {
  public:
   /// Returns why Dropbear cannot run on this host, or an empty string.
-  static std::string missing();
+  static std::string unavailable_reason();
 
   DropbearForTest();
   ~DropbearForTest();

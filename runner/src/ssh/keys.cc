@@ -13,9 +13,9 @@ namespace o2lab {
 
 namespace {
 
-constexpr std::string_view kType = "ssh-ed25519";
-constexpr size_t kPublicBytes = 32;
-constexpr size_t kPrivateBytes = 64;  // seed, then the public key again (RFC 8032)
+constexpr std::string_view kSshKeyType = "ssh-ed25519";
+constexpr size_t kEd25519PublicKeyBytes = 32;
+constexpr size_t kEd25519PrivateKeyBytes = 64;  // seed, then the public key again (RFC 8032)
 
 struct FreeString {
   void operator()(char* text) const { ssh_string_free_char(text); }
@@ -39,15 +39,15 @@ std::string decode_base64(std::string_view text) {
   return out;
 }
 
-std::string u32(size_t value) {
+std::string encode_be32(size_t value) {
   std::string out;
   for (int shift = 24; shift >= 0; shift -= 8) out += static_cast<char>((value >> shift) & 0xff);
   return out;
 }
 
 /// Encodes `text` as an SSH "string": a 32-bit length followed by the bytes (RFC 4251, section 5).
-std::string ssh_string_of(std::string_view text) {
-  return u32(text.size()) + std::string(text);
+std::string encode_ssh_string(std::string_view text) {
+  return encode_be32(text.size()) + std::string(text);
 }
 
 [[noreturn]] void fail_key_generation(const char* what) {
@@ -62,19 +62,19 @@ struct KeyPair {
 
 /// Extracts the 64 private bytes, which follow the type and the public key in the unencrypted private part
 /// (OpenSSH, PROTOCOL.key).
-std::string private_bytes_of(std::string_view pem, std::string_view public_blob) {
+std::string extract_raw_private_key(std::string_view pem, std::string_view public_blob) {
   constexpr std::string_view begin = "-----BEGIN OPENSSH PRIVATE KEY-----";
   if (!pem.starts_with(begin)) fail_key_generation("exports Ed25519 keys in an unknown format");
   pem.remove_prefix(begin.size());
   const std::string decoded = decode_base64(pem.substr(0, pem.find('-')));
-  const std::string marker = std::string(public_blob) + u32(kPrivateBytes);
+  const std::string marker = std::string(public_blob) + encode_be32(kEd25519PrivateKeyBytes);
   const size_t at = decoded.find(marker);
-  if (at == std::string::npos || decoded.size() < at + marker.size() + kPrivateBytes)
+  if (at == std::string::npos || decoded.size() < at + marker.size() + kEd25519PrivateKeyBytes)
     fail_key_generation("exports Ed25519 keys in an unknown layout");
-  return decoded.substr(at + marker.size(), kPrivateBytes);
+  return decoded.substr(at + marker.size(), kEd25519PrivateKeyBytes);
 }
 
-KeyPair make_pair() {
+KeyPair generate_key_pair() {
   ssh_key raw = nullptr;
   if (ssh_pki_generate(SSH_KEYTYPE_ED25519, 0, &raw) != SSH_OK)
     fail_key_generation("cannot generate an Ed25519 key");
@@ -87,20 +87,21 @@ KeyPair make_pair() {
     fail_key_generation("cannot export a public key");
   const CharPtr base64(text);
   const std::string blob = decode_base64(base64.get());
-  const std::string header = ssh_string_of(kType) + u32(kPublicBytes);
-  if (blob.size() != header.size() + kPublicBytes || !blob.starts_with(header))
+  const std::string header = encode_ssh_string(kSshKeyType) + encode_be32(kEd25519PublicKeyBytes);
+  if (blob.size() != header.size() + kEd25519PublicKeyBytes || !blob.starts_with(header))
     fail_key_generation("exports public keys in an unknown layout");
-  return {pem.get(), private_bytes_of(pem.get(), blob), fmt::format("{} {}", kType, base64.get())};
+  return {pem.get(), extract_raw_private_key(pem.get(), blob),
+          fmt::format("{} {}", kSshKeyType, base64.get())};
 }
 
 }  // namespace
 
 RunKeys make_run_keys() {
-  const KeyPair host = make_pair();
-  const KeyPair user = make_pair();
+  const KeyPair host = generate_key_pair();
+  const KeyPair user = generate_key_pair();
   // Dropbear 2022.83, ed25519.c buf_put_ed25519_priv_key(): the type, then seed and public key as one string.
-  return {ssh_string_of(kType) + ssh_string_of(host.private_bytes), host.public_line, user.openssh,
-          user.public_line + " o2lab\n"};
+  return {encode_ssh_string(kSshKeyType) + encode_ssh_string(host.private_bytes), host.public_line,
+          user.openssh, user.public_line + " o2lab\n"};
 }
 
 std::string known_hosts_line(uint16_t port, const std::string& host_public) {

@@ -51,7 +51,7 @@ TEST_F(KeysTest, OpensshReadsTheUserKey) {
   if (find_program("ssh-keygen").empty()) GTEST_SKIP() << "ssh-keygen is not installed";
   const fs::path file = dir_ / "user_key";
   write_user_key(keys_, file);
-  const RunOutput output = run_program({"ssh-keygen", "-y", "-f", file}, Deadline::in(20s));
+  const ProgramResult output = run_program({"ssh-keygen", "-y", "-f", file}, Deadline::in(20s));
   EXPECT_TRUE(output.status.ok()) << output.out;
   EXPECT_THAT(output.out,
               testing::StartsWith(keys_.authorized_keys.substr(0, keys_.authorized_keys.rfind(' '))));
@@ -61,7 +61,7 @@ TEST_F(KeysTest, DropbearReadsTheHostKey) {
   if (find_program("dropbearkey").empty()) GTEST_SKIP() << "dropbearkey (dropbear-bin) is not installed";
   const fs::path file = dir_ / "host_key";
   write_file(file, keys_.host_key, 0600);
-  const RunOutput output = run_program({"dropbearkey", "-y", "-f", file}, Deadline::in(20s));
+  const ProgramResult output = run_program({"dropbearkey", "-y", "-f", file}, Deadline::in(20s));
   EXPECT_TRUE(output.status.ok()) << output.out;
   EXPECT_THAT(output.out, testing::HasSubstr(keys_.host_public));
 }

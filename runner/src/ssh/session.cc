@@ -31,7 +31,7 @@ std::string fingerprint(ssh_key key) {
   return out;
 }
 
-KeyPtr import_public(const SshTarget& target) {
+KeyPtr import_host_public_key(const SshTarget& target) {
   const std::string& line = target.host_public_key;
   const size_t blank = line.find(' ');
   ssh_key key = nullptr;
@@ -45,14 +45,15 @@ KeyPtr import_public(const SshTarget& target) {
 }  // namespace
 
 SshSession::SshSession(const SshTarget& target, Deadline deadline, const StopFd& gone)
-    : target_(target), gone_(gone), session_(ssh_new()), event_(ssh_event_new()) {
+    : target_(target), node_gone_(gone), session_(ssh_new()), event_(ssh_event_new()) {
   if (!session_ || !event_)
     fail(ErrorKind::infra, "{}: out of memory while creating a libssh session", target_.node);
   set_options();
   connect(deadline);
   check_host_key();
   log_in(deadline);
-  if (ssh_event_add_session(event_.get(), session_.get()) != SSH_OK) lost("setting up its poll loop");
+  if (ssh_event_add_session(event_.get(), session_.get()) != SSH_OK)
+    fail_connection_lost("setting up its poll loop");
 }
 
 SshSession::~SshSession() {
@@ -71,7 +72,7 @@ void SshSession::set_options() {
   const auto set = [&](ssh_options_e option, const void* value) {
     if (ssh_options_set(s, option, value) != 0)
       fail(ErrorKind::infra, "{}: libssh refuses option {}: {}", target_.node, static_cast<int>(option),
-           reason());
+           last_libssh_error());
   };
   set(SSH_OPTIONS_PROCESS_CONFIG, &off);
   set(SSH_OPTIONS_HOST, target_.host.c_str());
@@ -97,14 +98,14 @@ void SshSession::set_options() {
 void SshSession::connect(Deadline deadline) {
   const std::string what = fmt::format("connection to {}:{}", target_.host, target_.port);
   if (drive(what, deadline, [&] { return ssh_connect(session_.get()); }) != SSH_OK)
-    lost("making the " + what);
+    fail_connection_lost("making the " + what);
 }
 
 void SshSession::check_host_key() const {
   ssh_key raw = nullptr;
-  if (ssh_get_server_publickey(session_.get(), &raw) != SSH_OK) lost("reading its host key");
+  if (ssh_get_server_publickey(session_.get(), &raw) != SSH_OK) fail_connection_lost("reading its host key");
   const KeyPtr shown(raw);
-  const KeyPtr wanted = import_public(target_);
+  const KeyPtr wanted = import_host_public_key(target_);
   if (ssh_key_cmp(shown.get(), wanted.get(), SSH_KEY_CMP_PUBLIC) != 0)
     fail(
         ErrorKind::infra,
@@ -123,13 +124,13 @@ void SshSession::log_in(Deadline deadline) {
   });
   if (answer != SSH_AUTH_SUCCESS)
     fail(ErrorKind::infra, "{}: SSH login as {} with {} refused: {}", target_.node, target_.user,
-         target_.private_key.native(), reason());
+         target_.private_key.native(), last_libssh_error());
 }
 
 void SshSession::wait(Deadline deadline, int wake) const {
   const int flags = ssh_get_poll_flags(session_.get());
   pollfd fds[4] = {{ssh_get_fd(session_.get()), POLLIN, 0},
-                   {gone_.get(), POLLIN, 0},
+                   {node_gone_.get(), POLLIN, 0},
                    {wake, POLLIN, 0},
                    {stop_signal_fd(), POLLIN, 0}};
   if ((flags & SSH_WRITE_PENDING) != 0) fds[0].events |= POLLOUT;
@@ -143,20 +144,20 @@ void SshSession::wait(Deadline deadline, int wake) const {
 
 void SshSession::process() {
   const int answer = ssh_event_dopoll(event_.get(), 0);
-  if (answer == SSH_ERROR || !connected()) lost("waiting for data");
+  if (answer == SSH_ERROR || !connected()) fail_connection_lost("waiting for data");
 }
 
-std::string SshSession::reason() const {
+std::string SshSession::last_libssh_error() const {
   const char* text = ssh_get_error(session_.get());
   return text != nullptr && text[0] != '\0' ? text : "no reason given";
 }
 
-void SshSession::lost(const std::string& doing) const {
+void SshSession::fail_connection_lost(const std::string& doing) const {
   // When a node dies, its SSH socket often breaks shortly before the death is reported through node_gone_.
   // Wait briefly for that report, because ErrorKind::node_gone is the more useful error.
-  pollfd p{gone_.get(), POLLIN, 0};
+  pollfd p{node_gone_.get(), POLLIN, 0};
   if (::poll(&p, 1, 200) > 0) fail(ErrorKind::node_gone, "{} is gone", target_.node);
-  fail(ErrorKind::infra, "{}: SSH failed while {}: {}", target_.node, doing, reason());
+  fail(ErrorKind::infra, "{}: SSH failed while {}: {}", target_.node, doing, last_libssh_error());
 }
 
 }  // namespace o2lab

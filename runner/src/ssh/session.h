@@ -63,13 +63,13 @@ class SshSession {
     }
   }
   /// libssh's last error.
-  std::string reason() const;
-  // ALIAS std::string reason() const { return last_libssh_error(); }  ///< earlier name
+  std::string last_libssh_error() const;
+  std::string reason() const { return last_libssh_error(); }  ///< earlier name
   /// Reports a lost connection. Throws ErrorKind::node_gone if the node's death is reported within 200 ms,
   /// and otherwise ErrorKind::infra with libssh's message.
-  [[noreturn]] void lost(const std::string& doing) const;
-  // ALIAS /// Name in earlier releases.
-  // ALIAS [[noreturn]] void lost(const std::string& doing) const { fail_connection_lost(doing); }
+  [[noreturn]] void fail_connection_lost(const std::string& doing) const;
+  /// Name in earlier releases.
+  [[noreturn]] void lost(const std::string& doing) const { fail_connection_lost(doing); }
 
  private:
   struct Free {
@@ -82,7 +82,7 @@ class SshSession {
   void log_in(Deadline deadline);
 
   SshTarget target_;
-  const StopFd& gone_;
+  const StopFd& node_gone_;
   std::unique_ptr<ssh_session_struct, Free> session_;
   std::unique_ptr<ssh_event_struct, Free> event_;
 };

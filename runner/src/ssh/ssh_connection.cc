@@ -11,8 +11,8 @@ namespace o2lab {
 
 namespace {
 
-constexpr Duration kCloseGrace = 500ms;
-constexpr Duration kConnectLimit = 20s;
+constexpr Duration kChannelCloseTimeout = 500ms;
+constexpr Duration kSshConnectTimeout = 20s;
 
 [[noreturn]] void rethrow_with_command(const Error& error, const std::string& command) {
   throw Error(error.kind(), fmt::format("{} (command `{}`)", error.what(), shorten(command)));
@@ -52,7 +52,8 @@ CommandResult SshConnection::run_locked(const std::string& command, Deadline dea
   result.node = target_.node;
   result.command = command;
   bool keep_session = false;
-  if (gone_.raised()) fail(ErrorKind::node_gone, "{} is gone (command `{}`)", target_.node, shorten(command));
+  if (node_gone_.raised())
+    fail(ErrorKind::node_gone, "{} is gone (command `{}`)", target_.node, shorten(command));
   try {
     // Handle what the server has sent since the last command: this detects a session that is already dead.
     if (session_) {
@@ -62,20 +63,20 @@ CommandResult SshConnection::run_locked(const std::string& command, Deadline dea
         session_.reset();
       }
     }
-    if (!session_) session_ = std::make_unique<SshSession>(target_, deadline, gone_);
+    if (!session_) session_ = std::make_unique<SshSession>(target_, deadline, node_gone_);
     result.started = Clock::now();
     SshChannel channel(*session_, command, deadline, [&](std::string_view bytes, bool is_error) {
-      keep_output(result, bytes, is_error, target_.most_output);
+      append_command_output(result, bytes, is_error, target_.most_output);
     });
     for (;;) {
       channel.send(input);
       if (input.empty()) channel.send_eof();
       session_->process();
-      channel.rethrow();
+      channel.rethrow_sink_exception();
       if (channel.closed()) break;
       if (deadline.passed()) {
         const std::string& last = result.err.empty() ? result.out : result.err;
-        keep_session = channel.abandon(kCloseGrace);
+        keep_session = channel.terminate_command(kChannelCloseTimeout);
         fail(ErrorKind::timeout, "{}: `{}` did not end within {}; last output: {}", target_.node,
              shorten(command), human(Clock::now() - result.started),
              last.empty() ? "none" : shorten_to_end(last));
@@ -84,7 +85,7 @@ CommandResult SshConnection::run_locked(const std::string& command, Deadline dea
     }
     result.finished = Clock::now();
     if (channel.exit_status() < 0 && channel.exit_signal().empty())
-      session_->lost("waiting for an exit status");
+      session_->fail_connection_lost("waiting for an exit status");
     result.exit_status = channel.exit_signal().empty() ? channel.exit_status() : -1;
     result.signal = channel.exit_signal();
     return result;
@@ -96,9 +97,9 @@ CommandResult SshConnection::run_locked(const std::string& command, Deadline dea
 }
 
 std::unique_ptr<RemoteProcess> SshConnection::start(const std::string& command, LineCallback on_line) {
-  const Deadline deadline = Deadline::of_host(kConnectLimit);
+  const Deadline deadline = Deadline::in_host_time(kSshConnectTimeout);
   try {
-    return std::make_unique<SshProcess>(target_, command, std::move(on_line), deadline, gone_, log_);
+    return std::make_unique<SshProcess>(target_, command, std::move(on_line), deadline, node_gone_, log_);
   } catch (const Error& error) {
     log_failed_command(log_, target_.number, command, error, Duration::zero());
     rethrow_with_command(error, command);

@@ -30,11 +30,11 @@ class SshConnection : public RemoteShell {
 
  private:
   SshConnection(const SshTarget& target, const StopFd& gone, EventLog* log)
-      : target_(target), gone_(gone), log_(log) {}
+      : target_(target), node_gone_(gone), log_(log) {}
   CommandResult run_locked(const std::string& command, Deadline deadline, std::string_view input);
 
   const SshTarget target_;
-  const StopFd& gone_;
+  const StopFd& node_gone_;
   EventLog* const log_;
   std::timed_mutex mutex_;
   std::unique_ptr<SshSession> session_;  ///< the SSH session for run(); null while disconnected

@@ -24,7 +24,8 @@ using testing::StartsWith;
 class SshConnectionTest : public testing::Test {
  protected:
   void SetUp() override {
-    if (const std::string reason = DropbearForTest::missing(); !reason.empty()) GTEST_SKIP() << reason;
+    if (const std::string reason = DropbearForTest::unavailable_reason(); !reason.empty())
+      GTEST_SKIP() << reason;
     server_.emplace();
   }
   std::unique_ptr<SshConnection> connect() {
@@ -158,7 +159,7 @@ TEST_F(SshConnectionTest, ReconnectsAfterTheServerRestarts) {
   hub.wait(
       "the first line", Deadline::in(20s),
       [&] {
-        return Seen{process->lines().size() == 1, ""};
+        return PredicateResult{process->lines().size() == 1, ""};
       },
       5ms);
   std::thread killer([&] { server_->kill(); });
@@ -195,7 +196,7 @@ TEST_F(SshConnectionTest, StreamsInputToASilentCommand) {
   std::string out;
   SshStream stream(server_->target(), "wc -c", [&](std::string_view bytes, bool) { out += bytes; });
   const std::jthread feeder([&] {
-    for (int i = 0; i < 80; ++i) stream.feed(std::string(100'000, 'x'));
+    for (int i = 0; i < 80; ++i) stream.write_stdin(std::string(100'000, 'x'));
     stream.end_input();
   });
   EXPECT_TRUE(stream.run(20s, 60s, gone_).ok());
@@ -261,7 +262,7 @@ TEST_F(SshConnectionTest, ProcessLinesAreStampedAsTheyCome) {
   hub.wait(
       "the first line", Deadline::in(20s),
       [&] {
-        return Seen{process->lines().size() == 1, ""};
+        return PredicateResult{process->lines().size() == 1, ""};
       },
       5ms);
   EXPECT_TRUE(process->running());
@@ -289,7 +290,7 @@ TEST_F(SshConnectionTest, StopEndsAProcessOnTheNode) {
   hub.wait(
       "its pid", Deadline::in(20s),
       [&] {
-        return Seen{process->lines().size() == 1, ""};
+        return PredicateResult{process->lines().size() == 1, ""};
       },
       5ms);
   const std::string pid = process->lines()[0].text;
@@ -300,7 +301,7 @@ TEST_F(SshConnectionTest, StopEndsAProcessOnTheNode) {
   hub.wait(
       "its end", Deadline::in(20s),
       [&] {
-        return Seen{!ssh->run("kill -0 " + pid, Deadline::in(20s)).ok(), "alive"};
+        return PredicateResult{!ssh->run("kill -0 " + pid, Deadline::in(20s)).ok(), "alive"};
       },
       5ms);
 }

@@ -14,9 +14,9 @@ namespace o2lab {
 
 namespace {
 
-constexpr Duration kStopGrace = 1s;
+constexpr Duration kCommandStopTimeout = 1s;
 
-int64_t whole_ms(Duration d) {
+int64_t to_whole_milliseconds(Duration d) {
   return std::chrono::duration_cast<std::chrono::milliseconds>(d).count();
 }
 
@@ -25,7 +25,7 @@ int64_t whole_ms(Duration d) {
 void log_command(EventLog* log, int node, const CommandResult& result) {
   if (log == nullptr) return;
   nlohmann::json fields{{"command", shorten(result.command)},
-                        {"ms", whole_ms(result.finished - result.started)}};
+                        {"ms", to_whole_milliseconds(result.finished - result.started)}};
   if (result.signal.empty())
     fields["status"] = result.exit_status;
   else
@@ -38,7 +38,7 @@ void log_failed_command(EventLog* log, int node, const std::string& command, con
   if (log == nullptr) return;
   log->add(node, event_type::kSshCommand,
            {{"command", shorten(command)},
-            {"ms", whole_ms(took)},
+            {"ms", to_whole_milliseconds(took)},
             {"status", name_of(error.kind())},
             {"error", error.what()}});
 }
@@ -46,21 +46,21 @@ void log_failed_command(EventLog* log, int node, const std::string& command, con
 SshProcess::SshProcess(const SshTarget& target, const std::string& command, LineCallback on_line,
                        Deadline deadline, const StopFd& gone, EventLog* log)
     : log_(log),
-      number_(target.number),
-      max_output_(target.most_output),
+      node_number_(target.number),
+      max_output_bytes_(target.most_output),
       on_line_(std::move(on_line)),
-      wake_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)),
+      wakeup_fd_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)),
       splitter_([this](const StampedLine& line) {
         if (on_line_) on_line_(line);
       }),
       session_(target, deadline, gone),
       channel_(session_, command, deadline,
                [this](std::string_view bytes, bool is_error) { on_output(bytes, is_error); }) {
-  if (!wake_) fail_errno("eventfd");
+  if (!wakeup_fd_) fail_errno("eventfd");
   result_.node = target.node;
   result_.command = command;
   result_.started = Clock::now();
-  thread_ = std::thread([this] { serve(); });
+  thread_ = std::thread([this] { run_io_thread(); });
 }
 
 SshProcess::~SshProcess() {
@@ -72,17 +72,17 @@ void SshProcess::on_output(std::string_view bytes, bool is_error) {
   const TimePoint now = Clock::now();
   {
     const std::lock_guard lock(mutex_);
-    keep_output(result_, bytes, is_error, max_output_);
-    if (!is_error) arrivals_.emplace_back(bytes.size(), now);
+    append_command_output(result_, bytes, is_error, max_output_bytes_);
+    if (!is_error) stdout_chunk_arrivals_.emplace_back(bytes.size(), now);
   }
   if (!is_error) splitter_.feed(bytes, now);
 }
 
-void SshProcess::serve() {
+void SshProcess::run_io_thread() {
   std::exception_ptr error;
   std::string pending;
   try {
-    serve_channel(pending);
+    pump_channel(pending);
     {
       const std::lock_guard lock(mutex_);
       output_ended_ = true;
@@ -94,18 +94,18 @@ void SshProcess::serve() {
   finish(error);
 }
 
-void SshProcess::serve_channel(std::string& pending) {
+void SshProcess::pump_channel(std::string& pending) {
   for (;;) {
     bool close_stdin = false;
     bool stop = false;
     {
       const std::lock_guard lock(mutex_);
-      pending += std::exchange(input_, {});
-      close_stdin = close_stdin_;
-      stop = stop_;
+      pending += std::exchange(pending_stdin_, {});
+      close_stdin = close_stdin_requested_;
+      stop = stop_requested_;
     }
     if (stop && !channel_.closed()) {
-      channel_.abandon(kStopGrace);
+      channel_.terminate_command(kCommandStopTimeout);
       return;
     }
     std::string_view unsent = pending;
@@ -113,11 +113,11 @@ void SshProcess::serve_channel(std::string& pending) {
     pending.erase(0, pending.size() - unsent.size());
     if (pending.empty() && close_stdin) channel_.send_eof();
     session_.process();
-    channel_.rethrow();
+    channel_.rethrow_sink_exception();
     if (channel_.closed()) return;
-    channel_.wait(!pending.empty(), Deadline::in(1h), wake_.get());
+    channel_.wait(!pending.empty(), Deadline::in(1h), wakeup_fd_.get());
     uint64_t count = 0;
-    [[maybe_unused]] const auto n = ::read(wake_.get(), &count, sizeof count);
+    [[maybe_unused]] const auto n = ::read(wakeup_fd_.get(), &count, sizeof count);
   }
 }
 
@@ -130,7 +130,7 @@ void SshProcess::finish(std::exception_ptr error) {
     const bool ended = result_.exit_status >= 0 || !result_.signal.empty();
     if (!result_.signal.empty()) result_.exit_status = -1;
     // After stop() the server may not have reported an exit status: assume SIGTERM.
-    if (!ended && stop_) {
+    if (!ended && stop_requested_) {
       result_.signal = "TERM";
       error = nullptr;
     } else if (!ended && !error) {
@@ -143,38 +143,38 @@ void SshProcess::finish(std::exception_ptr error) {
   }
   try {
     if (error) std::rethrow_exception(error);
-    log_command(log_, number_, result_);
+    log_command(log_, node_number_, result_);
   } catch (const Error& e) {
-    log_failed_command(log_, number_, result_.command, e, result_.finished - result_.started);
+    log_failed_command(log_, node_number_, result_.command, e, result_.finished - result_.started);
   } catch (const std::exception& e) {
-    log_failed_command(log_, number_, result_.command, Error(ErrorKind::check, e.what()),
+    log_failed_command(log_, node_number_, result_.command, Error(ErrorKind::check, e.what()),
                        result_.finished - result_.started);
   }
   const std::lock_guard lock(mutex_);
   done_ = true;
-  ended_.notify_all();
+  command_ended_.notify_all();
 }
 
-void SshProcess::wake() const {
+void SshProcess::wake_io_thread() const {
   const uint64_t one = 1;
-  [[maybe_unused]] const auto n = ::write(wake_.get(), &one, sizeof one);
+  [[maybe_unused]] const auto n = ::write(wakeup_fd_.get(), &one, sizeof one);
 }
 
 void SshProcess::write(std::string_view bytes) {
   {
     const std::lock_guard lock(mutex_);
     if (done_) return;
-    input_ += bytes;
+    pending_stdin_ += bytes;
   }
-  wake();
+  wake_io_thread();
 }
 
 void SshProcess::close_stdin() {
   {
     const std::lock_guard lock(mutex_);
-    close_stdin_ = true;
+    close_stdin_requested_ = true;
   }
-  wake();
+  wake_io_thread();
 }
 
 bool SshProcess::running() const {
@@ -187,7 +187,7 @@ std::vector<StampedLine> SshProcess::lines() const {
   std::vector<StampedLine> out;
   LineSplitter splitter([&](const StampedLine& line) { out.push_back(line); });
   std::string_view rest = result_.out;
-  for (const auto& [size, at] : arrivals_) {
+  for (const auto& [size, at] : stdout_chunk_arrivals_) {
     splitter.feed(rest.substr(0, size), at);
     rest.remove_prefix(size);
   }
@@ -198,7 +198,7 @@ std::vector<StampedLine> SshProcess::lines() const {
 CommandResult SshProcess::wait(Deadline deadline) {
   const IdleScope idle;
   std::unique_lock lock(mutex_);
-  if (!wait_until(ended_, lock, deadline.when(), [&] { return done_; }))
+  if (!wait_until(command_ended_, lock, deadline.when(), [&] { return done_; }))
     fail(ErrorKind::timeout, "{}: `{}` did not end within {}; last output: {}", result_.node,
          shorten(result_.command), human(Clock::now() - result_.started),
          result_.out.empty() ? "none" : shorten_to_end(result_.out));
@@ -210,12 +210,12 @@ void SshProcess::stop() {
   {
     const std::lock_guard lock(mutex_);
     if (done_) return;
-    stop_ = true;
+    stop_requested_ = true;
   }
-  wake();
+  wake_io_thread();
   if (std::this_thread::get_id() == thread_.get_id()) return;
   std::unique_lock lock(mutex_);
-  ended_.wait(lock, [&] { return done_; });
+  command_ended_.wait(lock, [&] { return done_; });
 }
 
 }  // namespace o2lab

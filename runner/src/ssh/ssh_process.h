@@ -33,27 +33,28 @@ class SshProcess final : public RemoteProcess {
   void stop() override;
 
  private:
-  void serve();
-  void serve_channel(std::string& pending);
+  void run_io_thread();
+  void pump_channel(std::string& pending);
   void on_output(std::string_view bytes, bool is_error);
   void finish(std::exception_ptr error);
-  void wake() const;
+  void wake_io_thread() const;
 
   EventLog* const log_;
-  const int number_;
-  const size_t max_output_;
+  const int node_number_;
+  const size_t max_output_bytes_;
   const LineCallback on_line_;
-  const UniqueFd wake_;
+  const UniqueFd wakeup_fd_;
   mutable std::mutex mutex_;
-  std::condition_variable ended_;
+  std::condition_variable command_ended_;
   // Guarded by mutex_.
-  std::string input_;
-  bool close_stdin_ = false;
-  bool stop_ = false;
+  std::string pending_stdin_;
+  bool close_stdin_requested_ = false;
+  bool stop_requested_ = false;
   bool done_ = false;
   std::exception_ptr error_;
   CommandResult result_;
-  std::vector<std::pair<size_t, TimePoint>> arrivals_;  ///< size and time of each piece of result_.out
+  std::vector<std::pair<size_t, TimePoint>>
+      stdout_chunk_arrivals_;  ///< size and time of each piece of result_.out
   bool output_ended_ = false;
   // The following members are used by the constructor and afterwards only by thread_, so they need no lock.
   LineSplitter splitter_;

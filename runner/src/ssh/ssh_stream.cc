@@ -13,16 +13,16 @@ namespace o2lab {
 namespace {
 
 constexpr size_t kMaxQueuedBytes = 1 << 20;
-constexpr Duration kAbandonGrace = 1s;
+constexpr Duration kStreamStopTimeout = 1s;
 
 }  // namespace
 
 SshStream::SshStream(SshTarget target, std::string command, SshChannel::Sink sink)
     : target_(std::move(target)),
       command_(std::move(command)),
-      sink_(std::move(sink)),
-      wake_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
-  if (!wake_) fail_errno("eventfd");
+      output_sink_(std::move(sink)),
+      wakeup_fd_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
+  if (!wakeup_fd_) fail_errno("eventfd");
 }
 
 CommandResult SshStream::run(Duration connect_timeout, std::optional<Duration> limit, const StopFd& gone) {
@@ -37,16 +37,17 @@ CommandResult SshStream::run(Duration connect_timeout, std::optional<Duration> l
   const MarkFinished mark_finished{*this};
   const Deadline connected = Deadline::in(connect_timeout);
   SshSession session(target_, connected, gone);
-  SshChannel channel(session, command_, connected, sink_);
+  SshChannel channel(session, command_, connected, output_sink_);
   try {
-    return serve(session, channel, limit);
+    return pump_until_exit(session, channel, limit);
   } catch (const std::exception&) {
-    channel.abandon(kAbandonGrace);
+    channel.terminate_command(kStreamStopTimeout);
     throw;
   }
 }
 
-CommandResult SshStream::serve(SshSession& session, SshChannel& channel, std::optional<Duration> limit) {
+CommandResult SshStream::pump_until_exit(SshSession& session, SshChannel& channel,
+                                         std::optional<Duration> limit) {
   CommandResult result;
   result.node = target_.node;
   result.command = command_;
@@ -57,8 +58,8 @@ CommandResult SshStream::serve(SshSession& session, SshChannel& channel, std::op
     bool last = false, queued = false;
     {
       const std::lock_guard lock(mutex_);
-      if (sending.empty()) sending = std::exchange(input_, {});
-      queued = !input_.empty();
+      if (sending.empty()) sending = std::exchange(pending_stdin_, {});
+      queued = !pending_stdin_.empty();
       last = input_ended_ && !queued;
     }
     queue_has_space_.notify_all();
@@ -67,30 +68,31 @@ CommandResult SshStream::serve(SshSession& session, SshChannel& channel, std::op
     sending.erase(0, sending.size() - unsent.size());
     if (last && sending.empty()) channel.send_eof();
     session.process();
-    channel.rethrow();
+    channel.rethrow_sink_exception();
     if (channel.closed()) break;
     if (deadline.passed())
       fail(ErrorKind::timeout, "{}: `{}` did not end within {}", target_.node, shorten(command_),
            human(*limit));
-    channel.wait(queued || !sending.empty(), deadline, wake_.get());
+    channel.wait(queued || !sending.empty(), deadline, wakeup_fd_.get());
     uint64_t count = 0;
-    [[maybe_unused]] const auto n = ::read(wake_.get(), &count, sizeof count);
+    [[maybe_unused]] const auto n = ::read(wakeup_fd_.get(), &count, sizeof count);
   }
   result.finished = Clock::now();
-  if (channel.exit_status() < 0 && channel.exit_signal().empty()) session.lost("waiting for an exit status");
+  if (channel.exit_status() < 0 && channel.exit_signal().empty())
+    session.fail_connection_lost("waiting for an exit status");
   result.signal = channel.exit_signal();
   if (result.signal.empty()) result.exit_status = channel.exit_status();
   return result;
 }
 
-bool SshStream::feed(std::string_view bytes) {
+bool SshStream::write_stdin(std::string_view bytes) {
   {
     std::unique_lock lock(mutex_);
-    queue_has_space_.wait(lock, [&] { return finished_ || input_.size() < kMaxQueuedBytes; });
+    queue_has_space_.wait(lock, [&] { return finished_ || pending_stdin_.size() < kMaxQueuedBytes; });
     if (finished_) return false;
-    input_ += bytes;
+    pending_stdin_ += bytes;
   }
-  wake();
+  wake_io_loop();
   return true;
 }
 
@@ -99,12 +101,12 @@ void SshStream::end_input() {
     const std::lock_guard lock(mutex_);
     input_ended_ = true;
   }
-  wake();
+  wake_io_loop();
 }
 
-void SshStream::wake() const {
+void SshStream::wake_io_loop() const {
   const uint64_t one = 1;
-  [[maybe_unused]] const auto n = ::write(wake_.get(), &one, sizeof one);
+  [[maybe_unused]] const auto n = ::write(wakeup_fd_.get(), &one, sizeof one);
 }
 
 }  // namespace o2lab

@@ -27,20 +27,20 @@ class SshStream {
   CommandResult run(Duration connect_timeout, std::optional<Duration> limit, const StopFd& gone);
 
   /// Queues bytes for stdin; waits while 1 MiB or more is queued. Returns false when run() has ended.
-  bool feed(std::string_view bytes);
+  bool write_stdin(std::string_view bytes);
   void end_input();
 
  private:
-  CommandResult serve(SshSession& session, SshChannel& channel, std::optional<Duration> limit);
-  void wake() const;
+  CommandResult pump_until_exit(SshSession& session, SshChannel& channel, std::optional<Duration> limit);
+  void wake_io_loop() const;
 
   const SshTarget target_;
   const std::string command_;
-  const SshChannel::Sink sink_;
-  const UniqueFd wake_;
+  const SshChannel::Sink output_sink_;
+  const UniqueFd wakeup_fd_;
   std::mutex mutex_;
   std::condition_variable queue_has_space_;
-  std::string input_;  ///< queued input that pump_until_exit() has not taken yet
+  std::string pending_stdin_;  ///< queued input that pump_until_exit() has not taken yet
   bool input_ended_ = false;
   bool finished_ = false;
 };

@@ -19,8 +19,8 @@ namespace o2lab {
 namespace {
 
 /// The version of the checkpoint file format.
-constexpr int kFormat = 4;
-constexpr size_t kDigits = 16;
+constexpr int kCheckpointFormatVersion = 4;
+constexpr size_t kKeyHexDigits = 16;
 
 /// Returns the domain XML of a node, with fixed values for everything that differs between runs: file paths,
 /// sockets and port numbers.
@@ -65,7 +65,7 @@ nlohmann::json checkpoint_inputs(const ClusterPlan& plan, Ready ready, const std
   if (kernel.empty() || image.empty()) return nullptr;
   nlohmann::json steps = nlohmann::json::array();
   for (const StackStep& step : steps_until(plan, ready)) steps.push_back(step.scripts);
-  nlohmann::json out = {{"format", kFormat},
+  nlohmann::json out = {{"format", kCheckpointFormatVersion},
                         {"hypervisor", hypervisor},
                         {"flavour", plan.kernel->flavour},
                         {"kernel", kernel},
@@ -91,7 +91,7 @@ fs::path checkpoint_dir() {
 }
 
 std::string checkpoint_key(const nlohmann::json& inputs) {
-  return sha256_of(json_text(inputs)).substr(0, kDigits);
+  return sha256_of(json_text(inputs)).substr(0, kKeyHexDigits);
 }
 
 }  // namespace o2lab

@@ -21,11 +21,12 @@ std::string describe_membership_event(const Event& event) {
 
 }  // namespace
 
-std::string ConfigCalls::call(const std::string& name, const std::string& first, const std::string* second,
-                              Duration limit) {
+std::string ConfigCalls::run_system_call(const std::string& name, const std::string& first,
+                                         const std::string* second, Duration limit) {
   const std::string mark = std::to_string(next_mark++);
   const size_t before = events_->position();
-  const std::string failing = fail_nth_ == 0 ? "" : fmt::format(" --fail-nth {}", fail_nth_);
+  const std::string failing =
+      failing_allocation_number_ == 0 ? "" : fmt::format(" --fail-nth {}", failing_allocation_number_);
   std::string command =
       fmt::format("o2work call --mark {}{} {} {}", mark, failing, name, shell_quoted(first));
   if (second != nullptr) command += " " + shell_quoted(*second);
@@ -39,7 +40,7 @@ std::string ConfigCalls::call(const std::string& name, const std::string& first,
   };
   hub_->wait(
       fmt::format("the trace of {} to tell the end of {}", node_->name(), command), Deadline::in(60s), [&] {
-        return Seen{
+        return PredicateResult{
             !events_->since(before, [&](const Event& e) { return is_own_trace(e) && is_mark(e, "end"); })
                  .empty(),
             "no mark"};
@@ -53,13 +54,13 @@ std::string ConfigCalls::call(const std::string& name, const std::string& first,
   return out;
 }
 
-ConfigCalls ConfigCalls::failing(int nth) const {
+ConfigCalls ConfigCalls::with_failing_allocation(int nth) const {
   ConfigCalls calls = *this;
-  calls.fail_nth_ = nth;
+  calls.failing_allocation_number_ = nth;
   return calls;
 }
 
-void ConfigCalls::allow_failing() {
+void ConfigCalls::enable_allocation_failures() {
   node_->sh(
       "set -e; cd /sys/kernel/debug; for one in failslab fail_page_alloc; do echo N > $one/ignore-gfp-wait; echo 0 > $one/verbose; done; echo 0 > fail_page_alloc/min-order; echo N > fail_page_alloc/ignore-gfp-highmem");
 }

@@ -12,7 +12,7 @@ namespace {
 
 stack_config::Clone interleaved_clone(const std::string& id, const std::string& provider,
                                       const std::string& type) {
-  constexpr Duration kLimit = Corosync::kCommand;
+  constexpr Duration kLimit = Corosync::kCommandTimeout;
   return {
       .id = id,
       .provider = provider,
@@ -24,7 +24,7 @@ stack_config::Clone interleaved_clone(const std::string& id, const std::string& 
 
 /// Returns a script that adds the volumes and their constraints in one CIB update. Otherwise Pacemaker could
 /// start a volume before its constraints exist.
-std::string add_volumes(const ClusterPlan& plan) {
+std::string add_volume_resources_script(const ClusterPlan& plan) {
   std::string resources, constraints;
   for (int volume = 0; volume < plan.volumes; ++volume) {
     const std::string id = fmt::format("volume{}", volume);
@@ -39,7 +39,7 @@ std::string add_volumes(const ClusterPlan& plan) {
 <rsc_colocation id="{0}-with-dlm" rsc="{0}-clone" with-rsc="dlm-clone" score="INFINITY"/>)",
         id);
   }
-  return stack_config::into(
+  return stack_config::write_file_command(
              "/run/volumes.xml",
              fmt::format(
                  "<configuration><resources>{}</resources><constraints>{}</constraints></configuration>",
@@ -47,13 +47,13 @@ std::string add_volumes(const ClusterPlan& plan) {
          "cibadmin --modify --allow-create --scope configuration --xml-file /run/volumes.xml";
 }
 
-void wait_resource(const StackParts& parts, const std::string& resource) {
+void wait_resource_started(const StackParts& parts, const std::string& resource) {
   Pacemaker::running_on(parts.cluster, parts.hub).wait_started_everywhere(resource);
 }
 
 /// The dlm_stonith of Debian 13 loads the fencing library of Pacemaker 2 by name, and no node is recovered if
 /// that fails. The library of Pacemaker 3 has the same two functions, so a symlink fixes it.
-constexpr const char* kFixDlmStonith =
+constexpr const char* kDlmStonithSymlinkScript =
     "cd /usr/lib/x86_64-linux-gnu\n"
     "[ -e libstonithd.so.26 ] || ln -s libstonithd.so.56 libstonithd.so.26\n"
     "cd /\n";
@@ -67,13 +67,13 @@ std::vector<StackStep> controld_steps(const ClusterPlan& plan) {
            1, plan.nodes,
            stack_config::pacemaker_files(stack_config::power_switch(plan.nodes)) + "mkdir -p /etc/dlm\n" +
                fmt::format("echo protocol={} >/etc/dlm/dlm.conf\n", plan.topology.dlm_protocol) +
-               kFixDlmStonith + stack_config::kStartPacemaker),
+               kDlmStonithSymlinkScript + stack_config::kStartPacemaker),
        .after_every_boot = true,
-       .limit = Corosync::kCommand,
+       .limit = Corosync::kCommandTimeout,
        .settle =
            [](const StackParts& parts, const std::vector<Node*>&) {
              Pacemaker::running_on(parts.cluster, parts.hub)
-                 .wait_online(numbers_of(parts.cluster.running_nodes()), Pacemaker::kFormed);
+                 .wait_online(numbers_of(parts.cluster.running_nodes()), Pacemaker::kAllOnlineTimeout);
            }},
       // dlm_controld requests a reboot, and Pacemaker merges only fence requests with the same action, so
       // stonith-action must be reboot too. pcmk_reboot_action still keeps the node off until the case
@@ -85,17 +85,19 @@ std::vector<StackStep> controld_steps(const ClusterPlan& plan) {
            "crm_attribute --name stonith-action --update reboot\n"
            "crm_resource --resource power --set-parameter pcmk_reboot_action --parameter-value off\n" +
                stack_config::add_resource(xml_of(interleaved_clone("dlm", "pacemaker", "controld")))),
-       .limit = Corosync::kCommand,
-       .settle = [](const StackParts& parts, const std::vector<Node*>&) { wait_resource(parts, "dlm"); }}};
+       .limit = Corosync::kCommandTimeout,
+       .settle = [](const StackParts& parts, const std::vector<Node*>&) {
+         wait_resource_started(parts, "dlm");
+       }}};
   for (const StackStep& step : dlm_stack_steps)
     if (step.leads_to == Ready::configured && !step.after_every_boot) steps.push_back(step);
   steps.push_back({.name = "the clones of Filesystem",
                    .leads_to = Ready::mounted,
-                   .scripts = on_nodes(1, 1, add_volumes(plan)),
-                   .limit = Corosync::kCommand,
+                   .scripts = on_nodes(1, 1, add_volume_resources_script(plan)),
+                   .limit = Corosync::kCommandTimeout,
                    .settle = [](const StackParts& parts, const std::vector<Node*>&) {
                      for (int volume = 0; volume < parts.cluster.plan().volumes; ++volume)
-                       wait_resource(parts, fmt::format("volume{}", volume));
+                       wait_resource_started(parts, fmt::format("volume{}", volume));
                    }});
   return steps;
 }
@@ -108,7 +110,7 @@ StackRow controld_stack() {
   row.runs_any_case = false;
   row.steps = controld_steps;
   row.make = [](const StackParts& parts) {
-    return make_dlm_stack(parts, Pacemaker::kElection + Pacemaker::kFencing);
+    return make_dlm_stack(parts, Pacemaker::kElectionTimeout + Pacemaker::kFenceTimeout);
   };
   return row;
 }

@@ -9,7 +9,7 @@
 
 namespace o2lab {
 
-std::optional<DlmLine> dlm_line_of(const Event& event) {
+std::optional<DlmLine> parse_dlm_line(const Event& event) {
   if (!event.is(event_type::kConsoleLine)) return std::nullopt;
   const std::string text = event.fields.value("text", "");
   constexpr std::string_view kPrefix = "] dlm: ";
@@ -19,21 +19,21 @@ std::optional<DlmLine> dlm_line_of(const Event& event) {
   const size_t colon = text.find(": ", name);
   if (colon == std::string::npos) return std::nullopt;
   const std::string message = text.substr(colon + 2);
-  const auto line = [&](DlmLine::Says says, int member = 0) {
+  const auto line = [&](DlmLine::Kind says, int member = 0) {
     return DlmLine{says, text.substr(name, colon - name), member};
   };
   // Text may follow the node number, as in "remove member 2 comm_seq 2 3".
-  for (const auto& [prefix, says] : {std::pair{std::string_view("add member "), DlmLine::Says::added},
-                                     std::pair{std::string_view("remove member "), DlmLine::Says::removed}})
+  for (const auto& [prefix, says] : {std::pair{std::string_view("add member "), DlmLine::Kind::added},
+                                     std::pair{std::string_view("remove member "), DlmLine::Kind::removed}})
     if (message.starts_with(prefix)) return line(says, std::atoi(message.c_str() + prefix.size()));
-  if (message.starts_with("joining the lockspace group")) return line(DlmLine::Says::joining);
-  if (message.starts_with("leaving the lockspace group")) return line(DlmLine::Says::leaving);
+  if (message.starts_with("joining the lockspace group")) return line(DlmLine::Kind::joining);
+  if (message.starts_with("leaving the lockspace group")) return line(DlmLine::Kind::leaving);
   if (message.starts_with("dlm_recover ") && contains(message, " done: "))
-    return line(DlmLine::Says::recovered);
+    return line(DlmLine::Kind::recovered);
   return std::nullopt;
 }
 
-std::string gfs2_name(int volume) {
+std::string gfs2_volume_name(int volume) {
   return fmt::format("volume{}", volume);
 }
 

@@ -20,16 +20,17 @@ namespace {
 constexpr Duration kPostJoinDelay = 3s;
 /// The time allowed for a fence. dlm_controld polls once a second, and the fence agent takes several seconds
 /// without KVM.
-constexpr Duration kDlmFencing = 8s;
+constexpr Duration kDlmFenceTimeout = 8s;
 constexpr uint16_t kDlmPort = 21064;
 /// Starts dlm_controld exempt from the OOM killer, as Debian's dlm.service does.
-constexpr const char* kStartDlmControld = "(echo -1000 >/proc/self/oom_score_adj && exec dlm_controld)\n";
+constexpr const char* kStartDlmControldScript =
+    "(echo -1000 >/proc/self/oom_score_adj && exec dlm_controld)\n";
 
 bool is_gfs2(const Topology& topology) {
   return topology.file_system == "gfs2";
 }
 
-std::string dlm_mount(const Topology& topology, int volume) {
+std::string dlm_mount_script(const Topology& topology, int volume) {
   if (!is_gfs2(topology)) return o2cb_script::mount(volume);
   // GFS2 needs -o acl to match OCFS2, which enables ACLs by default.
   return fmt::format("mkdir -p {1} && mount -t gfs2 -o acl {0} {1}", o2cb_script::device(volume),
@@ -37,7 +38,7 @@ std::string dlm_mount(const Topology& topology, int volume) {
 }
 
 /// The parsed output of `dlm_tool status`.
-struct DaemonStatus {
+struct DlmControldStatus {
   bool quorate = false;
   bool starting = false;  ///< the daemon does not know yet whether a fence is in progress
   NodeSet members, to_fence;
@@ -45,11 +46,11 @@ struct DaemonStatus {
 
 /// Runs `dlm_tool status` on the node and parses the output. Returns nothing if dlm_controld does not
 /// respond.
-std::optional<DaemonStatus> daemon_status(Node& node) {
+std::optional<DlmControldStatus> query_dlm_controld(Node& node) {
   if (!node.running() || node.suspended()) return std::nullopt;
-  const CommandResult answer = node.run("timeout 20 dlm_tool status", Corosync::kCommand);
+  const CommandResult answer = node.run("timeout 20 dlm_tool status", Corosync::kCommandTimeout);
   if (!answer.ok() || !answer.out.starts_with("cluster ")) return std::nullopt;
-  DaemonStatus status;
+  DlmControldStatus status;
   status.quorate = contains(answer.out, " quorate 1 ");
   status.starting = contains(answer.out, "fence_init");
   for (const std::string& line : split_lines(answer.out)) {
@@ -73,33 +74,33 @@ class DlmStack : public ClusterStack {
         Deadline::in(bounds().dead_latest + 60s),
         [&] {
           for (Node* node : parts_.cluster.running_nodes()) {
-            const std::optional<DaemonStatus> status = daemon_status(*node);
+            const std::optional<DlmControldStatus> status = query_dlm_controld(*node);
             if (!status) continue;
             if (status->members.contains(dead.number()))
-              return Seen{false, node->name() + " has not missed it"};
+              return PredicateResult{false, node->name() + " has not missed it"};
             // A cluster without quorum cannot fence the dead node and needs it to regain quorum, so wait for
             // a pending fence only while there is quorum.
             if (status->quorate && status->to_fence.contains(dead.number()))
-              return Seen{false, node->name() + " waits for its fence"};
+              return PredicateResult{false, node->name() + " waits for its fence"};
           }
-          return Seen{true, ""};
+          return PredicateResult{true, ""};
         },
         2s, WaitHub::Ask::polled);
   }
 
-  std::string mount_script(int volume) const override { return dlm_mount(topology(), volume); }
+  std::string mount_script(int volume) const override { return dlm_mount_script(topology(), volume); }
 
   NodeSet members(Node& node, int volume) override {
-    const std::string name = is_gfs2(topology()) ? gfs2_name(volume) : parts_.o2cb.uuid(volume);
+    const std::string name = is_gfs2(topology()) ? gfs2_volume_name(volume) : parts_.o2cb.uuid(volume);
     return parse_nodes(node.sh(
         fmt::format("cd /sys/kernel/config/dlm/cluster/spaces/{}/nodes 2>/dev/null && echo *; :", name)));
   }
 
   std::optional<int> dropped_in(const Event& event) const override {
-    return member_in(event, DlmLine::Says::removed);
+    return member_in(event, DlmLine::Kind::removed);
   }
   std::optional<int> joined_in(const Event& event) const override {
-    return member_in(event, DlmLine::Says::added);
+    return member_in(event, DlmLine::Kind::added);
   }
 
   StackBounds bounds() const override {
@@ -115,9 +116,9 @@ class DlmStack : public ClusterStack {
 
  private:
   const Topology& topology() const { return parts_.cluster.topology(); }
-  static std::optional<int> member_in(const Event& event, DlmLine::Says wanted) {
-    const std::optional<DlmLine> line = dlm_line_of(event);
-    return line && line->says == wanted ? std::optional(line->member) : std::nullopt;
+  static std::optional<int> member_in(const Event& event, DlmLine::Kind wanted) {
+    const std::optional<DlmLine> line = parse_dlm_line(event);
+    return line && line->kind == wanted ? std::optional(line->member) : std::nullopt;
   }
 
   const Duration fencing_;
@@ -157,22 +158,22 @@ void wait_dlm_controld(const StackParts& parts, const std::vector<Node*>& nodes)
       Deadline::in(Corosync::formed_latest(parts.cluster.size(), parts.cluster.topology().token)),
       [&] {
         for (Node* node : nodes) {
-          const std::optional<DaemonStatus> status = daemon_status(*node);
-          if (!status) return Seen{false, "it does not answer on " + node->name()};
+          const std::optional<DlmControldStatus> status = query_dlm_controld(*node);
+          if (!status) return PredicateResult{false, "it does not answer on " + node->name()};
           if (status->members != expected || (status->quorate && status->starting))
-            return Seen{false, fmt::format("{} has {}", node->name(), text_of(status->members))};
+            return PredicateResult{false, fmt::format("{} has {}", node->name(), text_of(status->members))};
         }
-        return Seen{true, ""};
+        return PredicateResult{true, ""};
       },
       1s, WaitHub::Ask::polled);
 }
 
-std::string dlm_mkfs(const Topology& topology, int volume) {
+std::string dlm_mkfs_script(const Topology& topology, int volume) {
   if (!is_gfs2(topology)) return o2cb_script::mkfs(topology, volume);
   // Small journals keep formatting and replay short. The user's options come last, so they override the
   // defaults.
   return fmt::format("mkfs.gfs2 -q -O -K -p lock_dlm -t {}:{} -j {} -J 8 {} {} </dev/null", topology.cluster,
-                     gfs2_name(volume), topology.slots, topology.format, o2cb_script::device(volume));
+                     gfs2_volume_name(volume), topology.slots, topology.format, o2cb_script::device(volume));
 }
 
 std::vector<StackStep> dlm_steps(const ClusterPlan& plan) {
@@ -189,21 +190,22 @@ std::vector<StackStep> dlm_steps(const ClusterPlan& plan) {
        .scripts = on_nodes(1, plan.nodes,
                            modules + stack_config::start_corosync(topology, plan.nodes, topology.token)),
        .after_every_boot = true,
-       .limit = Corosync::kCommand,
+       .limit = Corosync::kCommandTimeout,
        .settle = wait_corosync},
       {.name = "start dlm_controld",
        .scripts = on_nodes(1, plan.nodes,
                            "set -e\nmkdir -p /etc/dlm\n" +
-                               stack_config::into("/etc/dlm/dlm.conf", dlm_conf(plan)) + kStartDlmControld),
+                               stack_config::write_file_command("/etc/dlm/dlm.conf", dlm_conf(plan)) +
+                               kStartDlmControldScript),
        .after_every_boot = true,
-       .limit = Corosync::kCommand,
+       .limit = Corosync::kCommandTimeout,
        .settle = wait_dlm_controld}};
   for (int volume = 0; volume < plan.volumes; ++volume)
     steps.push_back({.name = "format",
-                     .scripts = on_nodes(1, 1, dlm_mkfs(topology, volume)),
-                     .limit = Corosync::kCommand,
-                     .refusal = o2cb_script::mkfs_refusal(topology)});
-  for (StackStep& step : mount_steps(plan, [&](int volume) { return dlm_mount(topology, volume); }))
+                     .scripts = on_nodes(1, 1, dlm_mkfs_script(topology, volume)),
+                     .limit = Corosync::kCommandTimeout,
+                     .refusal = o2cb_script::mkfs_failure_message(topology)});
+  for (StackStep& step : mount_steps(plan, [&](int volume) { return dlm_mount_script(topology, volume); }))
     steps.push_back(std::move(step));
   return steps;
 }
@@ -249,7 +251,7 @@ std::string dlm_requirements_error(const ClusterPlan& plan) {
 
 /// dlm_controld configures the kernel through configfs: comms/ lists corosync's members, and
 /// spaces/NAME/nodes/ lists the members of a lockspace.
-constexpr const char* kDlmViews =
+constexpr const char* kDlmMembershipViewScript =
     "while read -r d m t o r; do case $t,$o in ocfs2,*cluster_stack=*|gfs2,*) echo mounted $d; esac; "
     "done < /proc/mounts; "
     "cd /sys/kernel/config/dlm/cluster/comms 2>/dev/null || exit 0; echo live *; "
@@ -271,14 +273,15 @@ StackRow dlm_stack() {
       .runs_any_case = true,
       .port = kDlmPort,
       .steps = dlm_steps,
-      .make = [](const StackParts& parts) { return make_dlm_stack(parts, kPostJoinDelay + kDlmFencing); },
+      .make =
+          [](const StackParts& parts) { return make_dlm_stack(parts, kPostJoinDelay + kDlmFenceTimeout); },
       .lacks = dlm_requirements_error,
       .settings =
           [](const Topology& topology) {
             return fmt::format("{} on {}, token {}, {}", topology.file_system, topology.stack,
-                               spell(topology.token), topology.dlm_protocol);
+                               format_toml_duration(topology.token), topology.dlm_protocol);
           },
-      .views_script = kDlmViews,
+      .views_script = kDlmMembershipViewScript,
       .lockspaces_script =
           "cd /sys/kernel/dlm 2>/dev/null || exit 0; for d in *; do [ ! -e $d ] || echo $d $(grep -c ^Resource /sys/kernel/debug/dlm/$d); done",
       .state_script =

@@ -40,15 +40,16 @@ class DlmPlan : public testing::Test {
 };
 
 TEST_F(DlmPlan, ReportsMissingRequirementsBeforeBoot) {
-  EXPECT_EQ(stack_lacks(plan_), "");
+  EXPECT_EQ(stack_requirements_error(plan_), "");
   plan_.topology.format = "-b 1024 --cluster-name=other";
-  EXPECT_THAT(stack_lacks(plan_), HasSubstr("with --cluster-name=other the volume would not belong"));
+  EXPECT_THAT(stack_requirements_error(plan_),
+              HasSubstr("with --cluster-name=other the volume would not belong"));
   plan_.topology.file_system = "gfs2";
-  EXPECT_THAT(stack_lacks(plan_), HasSubstr("the kernel lab has no CONFIG_GFS2_FS_LOCKING_DLM"));
+  EXPECT_THAT(stack_requirements_error(plan_), HasSubstr("the kernel lab has no CONFIG_GFS2_FS_LOCKING_DLM"));
   plan_.topology.host_power = false;
-  EXPECT_THAT(stack_lacks(plan_), HasSubstr("node.host_power = true"));
+  EXPECT_THAT(stack_requirements_error(plan_), HasSubstr("node.host_power = true"));
   image_.info["packages"].erase("dlm-controld");
-  EXPECT_THAT(stack_lacks(plan_), HasSubstr("the image stack has no dlm-controld"));
+  EXPECT_THAT(stack_requirements_error(plan_), HasSubstr("the image stack has no dlm-controld"));
 }
 
 TEST_F(DlmPlan, StepsUseTheSettingsOfTheTopology) {

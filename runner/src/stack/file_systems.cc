@@ -9,8 +9,8 @@
 
 namespace o2lab {
 
-const std::vector<FileSystemRow>& file_system_rows() {
-  static const std::vector<FileSystemRow> rows{
+const std::vector<FileSystemTraits>& all_file_systems() {
+  static const std::vector<FileSystemTraits> rows{
       {.name = "ocfs2", .replay_message_names_node = true, .orphan_location = "orphan directories"},
       {.name = "gfs2",
        .default_stack = "dlm",
@@ -23,17 +23,17 @@ const std::vector<FileSystemRow>& file_system_rows() {
   return rows;
 }
 
-std::string file_system_error(const std::string& name) {
+std::string file_system_name_error(const std::string& name) {
   std::set<std::string> names;
-  for (const FileSystemRow& row : file_system_rows()) names.insert(row.name);
+  for (const FileSystemTraits& row : all_file_systems()) names.insert(row.name);
   if (names.contains(name)) return "";
   return fmt::format("\"{}\" is not a supported file system: use {}", name, fmt::join(names, ", "));
 }
 
-const FileSystemRow& file_system_named(const std::string& name) {
-  for (const FileSystemRow& row : file_system_rows())
+const FileSystemTraits& file_system_named(const std::string& name) {
+  for (const FileSystemTraits& row : all_file_systems())
     if (row.name == name) return row;
-  fail(ErrorKind::input, "{}", file_system_error(name));
+  fail(ErrorKind::input, "{}", file_system_name_error(name));
 }
 
 }  // namespace o2lab

@@ -14,7 +14,7 @@ namespace o2lab {
 inline constexpr const char* kDefaultFileSystem = "ocfs2";
 
 /// The properties of one file system. StackRow::file_systems lists the stacks that can mount it.
-struct FileSystemRow {
+struct FileSystemTraits {
   std::string name{};
   /// The stack that `o2lab up --fs` selects without --stack. Empty: the other options imply the stack.
   std::string default_stack{};
@@ -33,12 +33,12 @@ struct FileSystemRow {
   std::string orphan_location{};
 };
 
-const std::vector<FileSystemRow>& file_system_rows();
+const std::vector<FileSystemTraits>& all_file_systems();
 /// Returns an error message that lists the valid names, or an empty string if `name` is in the table.
-std::string file_system_error(const std::string& name);
+std::string file_system_name_error(const std::string& name);
 /// Returns the properties of the file system `name`. Throws ErrorKind::input if the name is unknown.
-const FileSystemRow& file_system_named(const std::string& name);
-inline const FileSystemRow& file_system_of(const Topology& topology) {
+const FileSystemTraits& file_system_named(const std::string& name);
+inline const FileSystemTraits& file_system_of(const Topology& topology) {
   return file_system_named(topology.file_system);
 }
 

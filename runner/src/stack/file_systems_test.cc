@@ -15,7 +15,7 @@ TEST(FileSystemTable, HasARowForEveryFileSystemOfEveryStack) {
 }
 
 TEST(FileSystemTable, DefaultStackCanMountTheFileSystem) {
-  for (const FileSystemRow& row : file_system_rows())
+  for (const FileSystemTraits& row : all_file_systems())
     EXPECT_EQ(stack_error(row.default_stack.empty() ? Topology().stack : row.default_stack, row.name), "");
 }
 
@@ -24,8 +24,8 @@ TEST(FileSystemTable, DefaultIsTheFileSystemOfADefaultTopology) {
 }
 
 TEST(FileSystemTable, RejectsAnUnknownNameAndListsTheValidOnes) {
-  EXPECT_EQ(file_system_error("gfs2"), "");
-  EXPECT_THAT(file_system_error("xfs"), testing::EndsWith("use gfs2, ocfs2"));
+  EXPECT_EQ(file_system_name_error("gfs2"), "");
+  EXPECT_THAT(file_system_name_error("xfs"), testing::EndsWith("use gfs2, ocfs2"));
   EXPECT_THROW(file_system_named("xfs"), Error);
 }
 

@@ -11,17 +11,17 @@ namespace o2lab {
 
 namespace {
 
-constexpr const char* kLog = "/var/log/o2member.log";
-constexpr const char* kPid = "/run/o2member.pid";
+constexpr const char* kWatchLogFile = "/var/log/o2member.log";
+constexpr const char* kWatchPidFile = "/run/o2member.pid";
 
 }  // namespace
 
-MemberWatch::MemberWatch(Cluster& cluster, WaitHub& hub, const Patience& timeouts)
+MemberWatch::MemberWatch(Cluster& cluster, WaitHub& hub, const Timeouts& timeouts)
     : cluster_(cluster), hub_(hub), timeouts_(timeouts), corosync_(cluster, hub) {}
 
 MemberWatch::~MemberWatch() {
   try {
-    corosync_.keep_logs({kLog, "/var/log/corosync/corosync.log"});
+    corosync_.keep_logs({kWatchLogFile, "/var/log/corosync/corosync.log"});
   } catch (const std::exception&) {
     // The nodes are about to be powered off, so missing logs are not an error.
   }
@@ -32,7 +32,7 @@ Duration MemberWatch::fenced_latest() const {
 }
 
 void MemberWatch::set_fencing(std::string command, Duration duration) {
-  fencing_ = std::move(command);
+  fence_command_ = std::move(command);
   fencing_duration_ = duration;
 }
 
@@ -42,54 +42,56 @@ void MemberWatch::start(const std::vector<Node*>& nodes) {
 }
 
 std::string MemberWatch::options(const Node& node) const {
-  std::string fence = fencing_;  // empty: o2member's default command
-  if (const auto delay = delays_.find(node.number()); delay != delays_.end())
-    fence = fmt::format("echo \"{}\" >/dev/kmsg; sleep {}; {}", kDelayed, delay->second / 1s, fence);
+  std::string fence = fence_command_;  // empty: o2member's default command
+  if (const auto delay = fence_delays_by_node_.find(node.number()); delay != fence_delays_by_node_.end())
+    fence =
+        fmt::format("echo \"{}\" >/dev/kmsg; sleep {}; {}", kFenceDelayedMessage, delay->second / 1s, fence);
   std::string text =
       fmt::format("--patience {} --startup-patience {}", timeouts_.lost / 1ms, timeouts_.startup / 1ms);
   if (timeouts_.stall > 0s) text += fmt::format(" --stall-timeout {}", timeouts_.stall / 1ms);
   if (!fence.empty()) text += fmt::format(" --fence '{}'", fence);
-  const auto node_volumes = volumes_.find(node.number());
+  const auto node_volumes = volumes_by_node_.find(node.number());
   for (int volume = 0; volume < cluster_.plan().volumes; ++volume)
-    if (node_volumes == volumes_.end() || std::find(node_volumes->second.begin(), node_volumes->second.end(),
-                                                    volume) != node_volumes->second.end())
+    if (node_volumes == volumes_by_node_.end() ||
+        std::find(node_volumes->second.begin(), node_volumes->second.end(), volume) !=
+            node_volumes->second.end())
       text += " --volume " + o2cb_script::device(volume);
   return text;
 }
 
 void MemberWatch::start_again(Node& node) {
-  node.sh(
-      fmt::format("setsid o2member watch {} </dev/null >>{} 2>&1 & echo $! >{}", options(node), kLog, kPid));
+  node.sh(fmt::format("setsid o2member watch {} </dev/null >>{} 2>&1 & echo $! >{}", options(node),
+                      kWatchLogFile, kWatchPidFile));
 }
 
 void MemberWatch::leave(Node& node) {
-  node.sh(fmt::format("kill $(cat {})", kPid));
+  node.sh(fmt::format("kill $(cat {})", kWatchPidFile));
   hub_.wait(
-      fmt::format("the watch on {} to end", node.name()), Deadline::in(Corosync::kCommand),
+      fmt::format("the watch on {} to end", node.name()), Deadline::in(Corosync::kCommandTimeout),
       [&] {
-        const bool runs = node.run(fmt::format("kill -0 $(cat {})", kPid)).ok();
-        return Seen{!runs, runs ? "it runs" : ""};
+        const bool runs = node.run(fmt::format("kill -0 $(cat {})", kWatchPidFile)).ok();
+        return PredicateResult{!runs, runs ? "it runs" : ""};
       },
       500ms, WaitHub::Ask::polled);
 }
 
 void MemberWatch::kill(Node& node) {
-  node.sh(fmt::format("kill -9 $(cat {})", kPid));
+  node.sh(fmt::format("kill -9 $(cat {})", kWatchPidFile));
 }
 
 void MemberWatch::wait_watching(Node& node, int times, int volumes) {
-  wait_said(node, fmt::format("o2member: watching {} volumes", volumes), times,
-            Corosync::formed_latest(cluster_.size()));
+  wait_logged(node, fmt::format("o2member: watching {} volumes", volumes), times,
+              Corosync::formed_latest(cluster_.size()));
 }
 
-void MemberWatch::wait_said(Node& node, const std::string& text, int times, Duration limit) {
+void MemberWatch::wait_logged(Node& node, const std::string& text, int times, Duration limit) {
   hub_.wait(
       fmt::format("the watch on {} to say {} times \"{}\"", node.name(), times, text), Deadline::in(limit),
       [&] {
-        const CommandResult log = node.run(fmt::format("cat {}", kLog));
+        const CommandResult log = node.run(fmt::format("cat {}", kWatchLogFile));
         int seen = 0;
         for (size_t at = log.out.find(text); at != std::string::npos; at = log.out.find(text, at + 1)) ++seen;
-        return Seen{seen >= times, fmt::format("{} times; it says:\n{}", seen, log.out)};
+        return PredicateResult{seen >= times, fmt::format("{} times; it says:\n{}", seen, log.out)};
       },
       500ms, WaitHub::Ask::polled);
 }

@@ -17,21 +17,21 @@ class MemberWatch {
   /// The timeouts of `o2member watch`. `lost` (--patience) must exceed the time that corosync needs to notice
   /// a loss of quorum. `startup` (--startup-patience) must exceed the time needed to start the daemon on all
   /// nodes.
-  struct Patience {
+  struct Timeouts {
     Duration lost = 5s;
     Duration startup = 120s;
     Duration stall = 0s;  ///< limit for a hung disk, connection or daemon; 0: o2member's default
   };
-  //ALIAS using Patience = Timeouts;  ///< name in earlier releases
+  using Patience = Timeouts;  ///< name in earlier releases
   /// The time that the power switch needs to fence a node, on a busy host without KVM.
-  static constexpr Duration kFencing = 30s;
-  //ALIAS static constexpr Duration kFencing = kMaxFenceDuration;  ///< name in earlier releases
+  static constexpr Duration kMaxFenceDuration = 30s;
+  static constexpr Duration kFencing = kMaxFenceDuration;  ///< name in earlier releases
   /// The maximum time until all nodes have received the message that a node was fenced, on a busy host
   /// without KVM.
-  static constexpr Duration kTold = 30s;
-  //ALIAS static constexpr Duration kTold = kFenceAnnouncement;  ///< name in earlier releases
+  static constexpr Duration kFenceAnnouncement = 30s;
+  static constexpr Duration kTold = kFenceAnnouncement;  ///< name in earlier releases
 
-  MemberWatch(Cluster& cluster, WaitHub& hub, const Patience& timeouts);
+  MemberWatch(Cluster& cluster, WaitHub& hub, const Timeouts& timeouts);
   MemberWatch(const MemberWatch&) = delete;
   MemberWatch& operator=(const MemberWatch&) = delete;
   /// Copies the logs of the running nodes to the directory of the console logs.
@@ -40,22 +40,26 @@ class MemberWatch {
   /// Bounds for the time from a node's death to its confirmed fence, given a working power switch, and to the
   /// removal of its membership links on all nodes. Part of corosync's token timeout may already have passed
   /// when the node dies.
-  Duration fenced_earliest() const { return Corosync::kToken / 2 + timeouts_.lost; }
+  Duration fenced_earliest() const { return Corosync::kTokenTimeout / 2 + timeouts_.lost; }
   Duration fenced_latest() const;
-  Duration unlinked_latest() const { return fenced_latest() + kTold; }
+  Duration unlinked_latest() const { return fenced_latest() + kFenceAnnouncement; }
 
   /// Sets the volumes that `o2member watch` on this node manages from its next start on. The default is all
   /// volumes.
-  void set_volumes(const Node& node, const std::vector<int>& volumes) { volumes_[node.number()] = volumes; }
+  void set_volumes(const Node& node, const std::vector<int>& volumes) {
+    volumes_by_node_[node.number()] = volumes;
+  }
   /// Replaces the fence command that `o2member watch` uses on all nodes from its next start on. The command
   /// gets the node's name as its last argument and needs `duration` to succeed. An empty command selects
   /// o2member's default.
   void set_fencing(std::string command, Duration duration);
   /// Delays the fence command of `o2member watch` on this node, from the daemon's next start on. The delayed
   /// command prints kFenceDelayedMessage on the node's console.
-  void delay_fencing(const Node& node, std::chrono::seconds delay) { delays_[node.number()] = delay; }
-  static constexpr const char* kDelayed = "o2lab: fencing is delayed";
-  //ALIAS static constexpr const char* kDelayed = kFenceDelayedMessage;  ///< name in earlier releases
+  void delay_fencing(const Node& node, std::chrono::seconds delay) {
+    fence_delays_by_node_[node.number()] = delay;
+  }
+  static constexpr const char* kFenceDelayedMessage = "o2lab: fencing is delayed";
+  static constexpr const char* kDelayed = kFenceDelayedMessage;  ///< name in earlier releases
   /// Returns the command line options of `o2member watch` for this node.
   std::string options(const Node& node) const;
   /// Starts corosync on these nodes, and then `o2member watch`.
@@ -71,22 +75,22 @@ class MemberWatch {
   /// watches `volumes` volumes. The daemon logs that line after each connection to corosync.
   void wait_watching(Node& node, int times, int volumes = 1);
   /// Waits until the log of `o2member watch` on this node contains `text` at least `times` times.
-  void wait_said(Node& node, const std::string& text, int times, Duration limit);
-  //ALIAS /// The name of wait_logged() in earlier releases.
-  //ALIAS void wait_said(Node& node, const std::string& text, int times, Duration limit) {
-  //ALIAS   wait_logged(node, text, times, limit);
-  //ALIAS }
+  void wait_logged(Node& node, const std::string& text, int times, Duration limit);
+  /// The name of wait_logged() in earlier releases.
+  void wait_said(Node& node, const std::string& text, int times, Duration limit) {
+    wait_logged(node, text, times, limit);
+  }
   Corosync& corosync() { return corosync_; }
 
  private:
   Cluster& cluster_;
   WaitHub& hub_;
-  const Patience timeouts_;
+  const Timeouts timeouts_;
   Corosync corosync_;
-  std::string fencing_ = "/usr/sbin/fence_o2lab off";
-  Duration fencing_duration_ = kFencing;
-  std::map<int, std::vector<int>> volumes_;
-  std::map<int, std::chrono::seconds> delays_;
+  std::string fence_command_ = "/usr/sbin/fence_o2lab off";
+  Duration fencing_duration_ = kMaxFenceDuration;
+  std::map<int, std::vector<int>> volumes_by_node_;
+  std::map<int, std::chrono::seconds> fence_delays_by_node_;
 };
 
 }  // namespace o2lab

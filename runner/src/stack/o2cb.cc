@@ -30,18 +30,18 @@ std::string text_of(const NodeSet& nodes) {
   return nodes.empty() ? "none" : fmt::format("{}", fmt::join(nodes, " "));
 }
 
-void O2cb::configure_one(Node& node, const Topology& topology) {
+void O2cb::configure_node(Node& node, const Topology& topology) {
   node.sh(o2cb_script::configure(topology, cluster_.size(), node.number(), cluster_.plan().record), 60s);
 }
 
 void O2cb::configure(const std::vector<Node*>& nodes) {
-  on_each(nodes, [&](Node& node) { configure_one(node, cluster_.topology()); });
+  on_each(nodes, [&](Node& node) { configure_node(node, cluster_.topology()); });
 }
 
 void O2cb::configure_with_threshold(Node& node, unsigned dead_threshold) {
   Topology other = cluster_.topology();
   other.dead_threshold = dead_threshold;
-  configure_one(node, other);
+  configure_node(node, other);
 }
 
 void O2cb::unconfigure(const std::vector<Node*>& nodes) {
@@ -54,7 +54,8 @@ void O2cb::format(Node& node) {
     const CommandResult result = node.run(o2cb_script::mkfs(cluster_.topology(), volume), 60s);
     // Report only the first line of stderr. mkfs.ocfs2 prints its usage after it.
     if (!result.ok())
-      fail(ErrorKind::check, "{}: {}: {}", node.name(), o2cb_script::mkfs_refusal(cluster_.topology()),
+      fail(ErrorKind::check, "{}: {}: {}", node.name(),
+           o2cb_script::mkfs_failure_message(cluster_.topology()),
            result.err.empty() ? result.status_text() : first_line(result.err));
     uuid(volume);
   }
@@ -130,10 +131,10 @@ void O2cb::wait_heartbeat_everywhere(const std::vector<Node*>& nodes) {
 
 void O2cb::mount_everywhere(const std::vector<Node*>& nodes) {
   start_heartbeat_everywhere(nodes);
-  mount_over_heartbeat(nodes);
+  mount_with_running_heartbeat(nodes);
 }
 
-void O2cb::mount_over_heartbeat(const std::vector<Node*>& nodes) {
+void O2cb::mount_with_running_heartbeat(const std::vector<Node*>& nodes) {
   // One node mounts first and writes the slot map. The other nodes can then mount in parallel with little
   // contention for the super lock.
   const std::vector<Node*> rest(nodes.begin() + 1, nodes.end());
@@ -173,7 +174,7 @@ void wait_view(WaitHub& hub, const std::string& what, const std::vector<Node*>& 
   hub.wait(
       what, deadline,
       [&] {
-        Seen seen{true, ""};
+        PredicateResult seen{true, ""};
         for (Node* node : viewers) {
           const NodeSet now = view(*node);
           if (now == expected(*node)) continue;
@@ -211,12 +212,12 @@ void O2cb::wait_domain(const std::vector<Node*>& viewers, const NodeSet& expecte
       [&](const Node&) { return expected; });
 }
 
-void O2cb::know_regions(const std::map<int, HeartbeatRegion>& regions) {
-  for (const auto& known : regions) regions_.get(known.first, [&](int) { return known.second; });
+void O2cb::set_known_regions(const std::map<int, HeartbeatRegion>& regions) {
+  for (const auto& known : regions) heartbeat_regions_.get(known.first, [&](int) { return known.second; });
 }
 
 HeartbeatRegion O2cb::heartbeat_region(Node& node, int volume) {
-  return regions_.get(volume, [&](int wanted) {
+  return heartbeat_regions_.get(volume, [&](int wanted) {
     const std::string dir =
         fmt::format("{}/heartbeat/{}", o2cb_script::cluster_dir(cluster_.topology()), uuid(wanted));
     std::istringstream values(node.sh(fmt::format("cd {} && cat start_block block_bytes blocks", dir)));

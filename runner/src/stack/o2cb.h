@@ -57,9 +57,9 @@ class O2cb {
   /// cluster.
   void mount_everywhere(const std::vector<Node*>& nodes);
   /// Mounts all volumes on these nodes, whose heartbeat must already be running.
-  void mount_over_heartbeat(const std::vector<Node*>& nodes);
-  //ALIAS /// The name of mount_with_running_heartbeat() in earlier releases.
-  //ALIAS void mount_over_heartbeat(const std::vector<Node*>& nodes) { mount_with_running_heartbeat(nodes); }
+  void mount_with_running_heartbeat(const std::vector<Node*>& nodes);
+  /// The name of mount_with_running_heartbeat() in earlier releases.
+  void mount_over_heartbeat(const std::vector<Node*>& nodes) { mount_with_running_heartbeat(nodes); }
 
   /// Returns the volume's UUID as 32 upper-case hex digits, which is also the name of its region and its DLM
   /// domain.
@@ -68,11 +68,11 @@ class O2cb {
   /// cached.
   HeartbeatRegion heartbeat_region(Node& node, int volume = 0);
   /// Returns the cached region locations, by volume.
-  std::map<int, HeartbeatRegion> known_regions() const { return regions_.known(); }
+  std::map<int, HeartbeatRegion> known_regions() const { return heartbeat_regions_.computed_values(); }
   /// Fills the cache of region locations, for example from a checkpoint.
-  void know_regions(const std::map<int, HeartbeatRegion>& regions);
-  //ALIAS /// The name of set_known_regions() in earlier releases.
-  //ALIAS void know_regions(const std::map<int, HeartbeatRegion>& regions) { set_known_regions(regions); }
+  void set_known_regions(const std::map<int, HeartbeatRegion>& regions);
+  /// The name of set_known_regions() in earlier releases.
+  void know_regions(const std::map<int, HeartbeatRegion>& regions) { set_known_regions(regions); }
   /// Returns the nodes that `node` sees heartbeating on any region (debugfs o2hb/livenodes).
   NodeSet live_nodes(Node& node);
   /// Returns the other nodes to which `node` has an o2net connection (debugfs o2net/connected_nodes).
@@ -91,12 +91,12 @@ class O2cb {
 
  private:
   bool user_mode() const { return cluster_.topology().heartbeat_mode == HeartbeatMode::user; }
-  void configure_one(Node& node, const Topology& topology);
+  void configure_node(Node& node, const Topology& topology);
 
   Cluster& cluster_;
   WaitHub& hub_;
   OnceCache<int, std::string> uuids_;
-  OnceCache<int, HeartbeatRegion> regions_;
+  OnceCache<int, HeartbeatRegion> heartbeat_regions_;
 };
 
 }  // namespace o2lab

@@ -9,13 +9,13 @@ namespace o2lab::o2cb_script {
 
 namespace {
 
-int64_t in_ms(Duration d) {
+int64_t whole_milliseconds(Duration d) {
   return std::chrono::duration_cast<std::chrono::milliseconds>(d).count();
 }
 
 // Returns a command that writes a value and reads it back, because some attributes silently ignore bad
 // values.
-std::string set(const std::string& attribute, const std::string& value) {
+std::string set_attribute_command(const std::string& attribute, const std::string& value) {
   return fmt::format("set_to {} {}\n", attribute, value);
 }
 
@@ -28,10 +28,10 @@ std::string raise_hung_task_timeout(const Topology& topology) {
   const Duration longest = topology.quorum_decision_latest() + topology.dead_latest() + kRecovery;
   if (longest <= kDefaultHungTaskTimeout) return "";
   return fmt::format("[ ! -e {0} ] || echo {1} > {0}\n", "/proc/sys/kernel/hung_task_timeout_secs",
-                     in_ms(longest) / 1000);
+                     whole_milliseconds(longest) / 1000);
 }
 
-constexpr const char* kHeader =
+constexpr const char* kScriptPreamble =
     "set -e\n"
     "set_to() {\n"
     "  echo \"$2\" > \"$1\" || { echo \"$1: the kernel refuses $2\" >&2; exit 1; }\n"
@@ -62,7 +62,7 @@ std::string mount_point(int volume) {
 }
 
 std::string configure(const Topology& topology, int nodes, int self, bool trace) {
-  std::string script = kHeader;
+  std::string script = kScriptPreamble;
   const std::string cluster = cluster_dir(topology);
   script += "modprobe -a ocfs2_nodemanager ocfs2_dlm ocfs2_stackglue ocfs2_stack_o2cb ocfs2 ocfs2_dlmfs\n";
   // Enable the o2cb trace events if they exist. An unpatched kernel has none, and code that needs the events
@@ -70,29 +70,33 @@ std::string configure(const Topology& topology, int nodes, int self, bool trace)
   if (trace)
     script += "[ ! -d /sys/kernel/tracing/events/o2cb ] || echo 1 > /sys/kernel/tracing/events/o2cb/enable\n";
   script += raise_hung_task_timeout(topology);
-  script += set("/sys/fs/ocfs2/cluster_stack", "o2cb");
+  script += set_attribute_command("/sys/fs/ocfs2/cluster_stack", "o2cb");
   // fsck.ocfs2 and tunefs.ocfs2 take their cluster locks in /dlm. The image's release-dlmfs recognizes this
   // mount by its source name, o2lab.
   script += "mkdir -p /dlm\ngrep -q ' /dlm ' /proc/mounts || mount -t ocfs2_dlmfs o2lab /dlm\n";
   if (topology.heartbeat_mode != HeartbeatMode::disk)
-    script += set(kHeartbeatMode, name_of(topology.heartbeat_mode));
+    script += set_attribute_command(kHeartbeatMode, name_of(topology.heartbeat_mode));
   script += fmt::format("mkdir {}\n", cluster);
-  script += set(cluster + "/heartbeat/dead_threshold", fmt::format("{}", topology.dead_threshold));
+  script += set_attribute_command(cluster + "/heartbeat/dead_threshold",
+                                  fmt::format("{}", topology.dead_threshold));
   // The kernel checks keepalive < idle at every write. Setting a very short keepalive first allows any idle
   // timeout.
-  script += set(cluster + "/keepalive_delay_ms", "50");
-  script += set(cluster + "/idle_timeout_ms", fmt::format("{}", in_ms(topology.idle_timeout)));
-  script += set(cluster + "/keepalive_delay_ms", fmt::format("{}", in_ms(topology.keepalive_delay)));
-  script += set(cluster + "/reconnect_delay_ms", fmt::format("{}", in_ms(topology.reconnect_delay)));
-  script += set(cluster + "/fence_method", name_of(topology.fence_method));
+  script += set_attribute_command(cluster + "/keepalive_delay_ms", "50");
+  script += set_attribute_command(cluster + "/idle_timeout_ms",
+                                  fmt::format("{}", whole_milliseconds(topology.idle_timeout)));
+  script += set_attribute_command(cluster + "/keepalive_delay_ms",
+                                  fmt::format("{}", whole_milliseconds(topology.keepalive_delay)));
+  script += set_attribute_command(cluster + "/reconnect_delay_ms",
+                                  fmt::format("{}", whole_milliseconds(topology.reconnect_delay)));
+  script += set_attribute_command(cluster + "/fence_method", name_of(topology.fence_method));
   for (int node = 1; node <= nodes; ++node) {
     const std::string dir = fmt::format("{}/node/node{}", cluster, node);
     script += fmt::format("mkdir {}\n", dir);
-    script += set(dir + "/ipv4_port", fmt::format("{}", kPort));
-    script += set(dir + "/ipv4_address", address(node));
-    script += set(dir + "/num", fmt::format("{}", node));
+    script += set_attribute_command(dir + "/ipv4_port", fmt::format("{}", kPort));
+    script += set_attribute_command(dir + "/ipv4_address", address(node));
+    script += set_attribute_command(dir + "/num", fmt::format("{}", node));
   }
-  script += set(fmt::format("{}/node/node{}/local", cluster, self), "1");
+  script += set_attribute_command(fmt::format("{}/node/node{}/local", cluster, self), "1");
   return script;
 }
 
@@ -135,7 +139,7 @@ std::string stop_heartbeat(int volume) {
   return fmt::format("ocfs2_hb_ctl -K -d {} svc", device(volume));
 }
 
-std::string mkfs_refusal(const Topology& topology) {
+std::string mkfs_failure_message(const Topology& topology) {
   return fmt::format("mkfs.{} refuses {}", topology.file_system,
                      topology.format.empty() ? "the volume" : "\"" + topology.format + "\"");
 }

@@ -41,9 +41,11 @@ std::string stop_heartbeat(int volume);
 /// "o2cb" or "pcmk".
 std::string mkfs(const Topology& topology, int volume);
 /// Returns the error message for a failed mkfs of the topology's file system.
-std::string mkfs_refusal(const Topology& topology);
-//ALIAS /// The name of mkfs_failure_message() in earlier releases.
-//ALIAS inline std::string mkfs_refusal(const Topology& topology) { return mkfs_failure_message(topology); }
+std::string mkfs_failure_message(const Topology& topology);
+/// The name of mkfs_failure_message() in earlier releases.
+inline std::string mkfs_refusal(const Topology& topology) {
+  return mkfs_failure_message(topology);
+}
 std::string mount(int volume);
 std::string device(int volume);       ///< returns a volume's device, such as /dev/shared0
 std::string mount_point(int volume);  ///< returns /mnt for volume 0, /mnt1 for volume 1, …

@@ -59,7 +59,7 @@ std::vector<StackStep> o2cb_steps(const ClusterPlan& plan) {
   for (int volume = 0; volume < plan.volumes; ++volume)
     steps.push_back({.name = "format",
                      .scripts = on_nodes(1, 1, o2cb_script::mkfs(topology, volume)),
-                     .refusal = o2cb_script::mkfs_refusal(topology)});
+                     .refusal = o2cb_script::mkfs_failure_message(topology)});
   steps.back().settle = cache_uuids;
 
   for (int volume = 0; volume < plan.volumes; ++volume) {
@@ -86,7 +86,7 @@ std::vector<StackStep> o2cb_steps(const ClusterPlan& plan) {
 
 /// A script that prints a node's view of the o2cb membership. It uses shell builtins only, because under TCG
 /// each program that it started would cost 10 to 50 ms of host time.
-constexpr const char* kO2cbViews =
+constexpr const char* kO2cbMembershipViewScript =
     "while read -r d m t o r; do case $t,$o in ocfs2,*heartbeat=[lg]*) echo mounted $d; esac; "
     "done < /proc/mounts; "
     "cd /sys/kernel/debug 2>/dev/null || exit 0; "
@@ -108,7 +108,7 @@ StackRow o2cb_stack() {
       .make = [](const StackParts& parts) -> std::unique_ptr<ClusterStack> {
         return std::make_unique<O2cbStack>(parts);
       },
-      .views_script = kO2cbViews,
+      .views_script = kO2cbMembershipViewScript,
       .lockspaces_script =
           "cd /sys/kernel/debug/o2dlm 2>/dev/null || exit 0; for d in *; do [ ! -e $d ] || echo $d $(grep -c ^NAME: $d/locking_state); done",
       // The debugfs file fs_state is not captured. Without the kernel patch fixes/0046, reading fs_state

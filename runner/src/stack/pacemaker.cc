@@ -15,11 +15,11 @@ namespace o2lab {
 
 namespace {
 
-constexpr Duration kCommand = Corosync::kCommand;
+constexpr Duration kCrmCommandTimeout = Corosync::kCommandTimeout;
 /// The interval between two crm_mon queries. Polling more often would slow down the nodes.
 constexpr Duration kCrmPollInterval = 3s;
 
-void read_resource(const pugi::xml_node& resource, PacemakerView& view) {
+void add_resource_to_view(const pugi::xml_node& resource, PacemakerView& view) {
   if (std::string_view(resource.attribute("role").value()) != "Started") return;
   for (const pugi::xml_node& node : resource.children("node"))
     view.started[resource.attribute("id").value()].insert(node_number(node.attribute("name").value()));
@@ -42,7 +42,7 @@ PacemakerView parse_crm_mon(const std::string& xml) {
         node.attribute("online").as_bool(), node.attribute("standby").as_bool(),
         node.attribute("unclean").as_bool(), node.attribute("pending").as_bool()};
   for (const pugi::xpath_node& found : root.select_nodes("resources//resource"))
-    read_resource(found.node(), view);
+    add_resource_to_view(found.node(), view);
   for (const pugi::xml_node& failure : root.child("failures").children("failure"))
     view.failures.push_back(
         fmt::format("{} {}: {} {}", failure.attribute("node").value(), failure.attribute("op_key").value(),
@@ -51,24 +51,24 @@ PacemakerView parse_crm_mon(const std::string& xml) {
 }
 
 Pacemaker::Pacemaker(Cluster& cluster, WaitHub& hub, std::string fencing)
-    : cluster_(cluster), hub_(hub), corosync_(cluster, hub), fencing_(std::move(fencing)) {}
+    : cluster_(cluster), hub_(hub), corosync_(cluster, hub), fencing_resource_xml_(std::move(fencing)) {}
 
 Pacemaker Pacemaker::running_on(Cluster& cluster, WaitHub& hub) {
   Pacemaker pacemaker(cluster, hub, "");
-  pacemaker.take_over();
+  pacemaker.mark_as_started();
   return pacemaker;
 }
 
 void Pacemaker::bring_up() {
-  keeping_logs_on_error([&] { start(cluster_.nodes()); });
+  run_and_save_logs_on_error([&] { start(cluster_.nodes()); });
   wait_all_online();
 }
 
 void Pacemaker::wait_all_online() {
-  keeping_logs_on_error([&] { wait_online(numbers_of(cluster_.nodes()), kFormed); });
+  run_and_save_logs_on_error([&] { wait_online(numbers_of(cluster_.nodes()), kAllOnlineTimeout); });
 }
 
-void Pacemaker::keeping_logs_on_error(const std::function<void()>& work) {
+void Pacemaker::run_and_save_logs_on_error(const std::function<void()>& work) {
   try {
     work();
   } catch (const Error&) {
@@ -82,8 +82,8 @@ void Pacemaker::keeping_logs_on_error(const std::function<void()>& work) {
 }
 
 void Pacemaker::start(const std::vector<Node*>& nodes) {
-  const std::string script = stack_config::pacemaker_files(fencing_);
-  on_each(nodes, [&](Node& node) { node.sh(script, kCommand); });
+  const std::string script = stack_config::pacemaker_files(fencing_resource_xml_);
+  on_each(nodes, [&](Node& node) { node.sh(script, kCrmCommandTimeout); });
   // Corosync must have all members first: Pacemaker fences nodes that it does not see at its start.
   corosync_.start(nodes);
   on_each(nodes, [](Node& node) { node.sh(stack_config::kStartPacemaker); });
@@ -96,47 +96,48 @@ void Pacemaker::stop(Node& node) {
 }
 
 void Pacemaker::add_resource(const std::string& xml) {
-  any().sh(stack_config::add_resource(xml), kCommand);
+  any_started_node().sh(stack_config::add_resource(xml), kCrmCommandTimeout);
 }
 
 void Pacemaker::mount_everywhere() {
-  add_resource(stack_config::membership_clone(cluster_.topology(), kVolume));
-  wait_started_everywhere(kVolume);
+  add_resource(stack_config::membership_clone(cluster_.topology(), kVolumeResource));
+  wait_started_everywhere(kVolumeResource);
 }
 
 void Pacemaker::wait_started_everywhere(const std::string& resource) {
-  wait_started(resource, numbers_of(cluster_.nodes()), kFormed);
-  any().sh("crm_resource --wait", kFormed);
+  wait_started(resource, numbers_of(cluster_.nodes()), kAllOnlineTimeout);
+  any_started_node().sh("crm_resource --wait", kAllOnlineTimeout);
 }
 
 void Pacemaker::set_property(const std::string& name, const std::string& value) {
-  any().sh(fmt::format("crm_attribute --name {} --update {}", name, value), kCommand);
+  any_started_node().sh(fmt::format("crm_attribute --name {} --update {}", name, value), kCrmCommandTimeout);
 }
 
 void Pacemaker::standby(Node& node, bool on) {
-  any().sh(fmt::format("crm_attribute --node {} --name standby --lifetime reboot --update {}", node.name(),
-                       on ? "on" : "off"),
-           kCommand);
+  any_started_node().sh(fmt::format("crm_attribute --node {} --name standby --lifetime reboot --update {}",
+                                    node.name(), on ? "on" : "off"),
+                        kCrmCommandTimeout);
 }
 
 void Pacemaker::cleanup_resource(Node& node, const std::string& resource) {
-  any().sh(fmt::format("crm_resource --cleanup --resource {} --node {}", resource, node.name()), kCommand);
+  any_started_node().sh(fmt::format("crm_resource --cleanup --resource {} --node {}", resource, node.name()),
+                        kCrmCommandTimeout);
 }
 
 PacemakerView Pacemaker::view() {
-  return parse_crm_mon(any().sh("crm_mon -1 --output-as=xml", kCommand));
+  return parse_crm_mon(any_started_node().sh("crm_mon -1 --output-as=xml", kCrmCommandTimeout));
 }
 
 void Pacemaker::wait_view(const std::string& what, Duration limit,
-                          const std::function<Seen(const PacemakerView&)>& seen) {
+                          const std::function<PredicateResult(const PacemakerView&)>& seen) {
   hub_.wait(
       what, Deadline::in(limit),
       [&] {
         // crm_mon prints no node list until Pacemaker is up.
-        const CommandResult answer = any().run("crm_mon -1 --output-as=xml", kCommand);
-        if (!contains(answer.out, "<nodes>")) return Seen{false, "Pacemaker does not answer"};
+        const CommandResult answer = any_started_node().run("crm_mon -1 --output-as=xml", kCrmCommandTimeout);
+        if (!contains(answer.out, "<nodes>")) return PredicateResult{false, "Pacemaker does not answer"};
         const PacemakerView view = parse_crm_mon(answer.out);
-        Seen now = seen(view);
+        PredicateResult now = seen(view);
         if (!view.failures.empty()) now.last += fmt::format("; failed: {}", fmt::join(view.failures, "; "));
         return now;
       },
@@ -151,30 +152,30 @@ void Pacemaker::wait_online(const NodeSet& expected, Duration limit) {
       if (node.online && !node.pending) online.insert(number);
       settled = settled && !node.pending && !node.unclean;
     }
-    return Seen{settled && online == expected,
-                fmt::format("DC {}, online {}{}", view.dc.empty() ? "none" : view.dc, text_of(online),
-                            settled ? "" : ", not settled")};
+    return PredicateResult{settled && online == expected,
+                           fmt::format("DC {}, online {}{}", view.dc.empty() ? "none" : view.dc,
+                                       text_of(online), settled ? "" : ", not settled")};
   });
-  for (const int number : expected) connect_fencer(cluster_.node(number));
+  for (const int number : expected) ensure_fencer_has_devices(cluster_.node(number));
 }
 
-void Pacemaker::connect_fencer(Node& node) {
+void Pacemaker::ensure_fencer_has_devices(Node& node) {
   int starts_at_last_kill = 0;  // avoids killing the same fencer twice
   hub_.wait(
-      fmt::format("the fencer of {} to know the devices", node.name()), Deadline::in(kCommand),
+      fmt::format("the fencer of {} to know the devices", node.name()), Deadline::in(kCrmCommandTimeout),
       [&] {
         const std::string log_state = node.sh(
             "awk '/setup_cib.*Could not connect to the CIB manager/ { lost = 1 } /fencer successfully started/ { state = lost ? \"alone\" : \"connected\"; lost = 0; ++starts } END { print state, starts + 0 }' /var/log/pacemaker/pacemaker.log",
-            kCommand);
+            kCrmCommandTimeout);
         std::istringstream in(log_state);
         std::string state;
         int starts = 0;
         in >> state >> starts;
         if (state == "alone" && starts != starts_at_last_kill) {
-          node.sh("kill -9 $(pidof pacemaker-fenced)", kCommand);
+          node.sh("kill -9 $(pidof pacemaker-fenced)", kCrmCommandTimeout);
           starts_at_last_kill = starts;
         }
-        return Seen{state == "connected", log_state};
+        return PredicateResult{state == "connected", log_state};
       },
       kCrmPollInterval, WaitHub::Ask::polled);
 }
@@ -184,7 +185,7 @@ void Pacemaker::wait_started(const std::string& resource, const NodeSet& expecte
             [&](const PacemakerView& view) {
               const auto found = view.started.find(resource);
               const NodeSet now = found == view.started.end() ? NodeSet{} : found->second;
-              return Seen{now == expected, fmt::format("it is started on {}", text_of(now))};
+              return PredicateResult{now == expected, fmt::format("it is started on {}", text_of(now))};
             });
 }
 

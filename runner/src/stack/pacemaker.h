@@ -71,23 +71,25 @@ class Pacemaker {
  public:
   /// The timeouts that stack_config sets: for electing a controller (election-timeout), for fencing a node
   /// (stonith-timeout), and for the resource agent to handle a notification.
-  static constexpr Duration kElection = 120s;
-  //ALIAS static constexpr Duration kElection = kElectionTimeout;  ///< name in earlier releases
-  static constexpr Duration kFencing = 60s;
-  //ALIAS static constexpr Duration kFencing = kFenceTimeout;  ///< name in earlier releases
-  static constexpr Duration kNotify = 180s;
-  //ALIAS static constexpr Duration kNotify = kNotifyTimeout;  ///< name in earlier releases
+  static constexpr Duration kElectionTimeout = 120s;
+  static constexpr Duration kElection = kElectionTimeout;  ///< name in earlier releases
+  static constexpr Duration kFenceTimeout = 60s;
+  static constexpr Duration kFencing = kFenceTimeout;  ///< name in earlier releases
+  static constexpr Duration kNotifyTimeout = 180s;
+  static constexpr Duration kNotify = kNotifyTimeout;  ///< name in earlier releases
   /// The timeout for all nodes to come online. Startup runs a chain of programs, each of which takes seconds
   /// on a busy host without KVM.
-  static constexpr Duration kFormed = 300s;
-  //ALIAS static constexpr Duration kFormed = kAllOnlineTimeout;  ///< name in earlier releases
+  static constexpr Duration kAllOnlineTimeout = 300s;
+  static constexpr Duration kFormed = kAllOnlineTimeout;  ///< name in earlier releases
   /// The ID of the Pacemaker resource that mounts the volume; see mount_everywhere().
-  static constexpr const char* kVolume = "volume";
-  //ALIAS static constexpr const char* kVolume = kVolumeResource;  ///< name in earlier releases
+  static constexpr const char* kVolumeResource = "volume";
+  static constexpr const char* kVolume = kVolumeResource;  ///< name in earlier releases
   /// The maximum times from a node's death to its confirmed fence, and to the removal of its membership links
   /// on all nodes.
-  static Duration fenced_latest(int nodes) { return Corosync::detected_latest(nodes) + kElection + kFencing; }
-  static Duration unlinked_latest(int nodes) { return fenced_latest(nodes) + kNotify; }
+  static Duration fenced_latest(int nodes) {
+    return Corosync::detected_latest(nodes) + kElectionTimeout + kFenceTimeout;
+  }
+  static Duration unlinked_latest(int nodes) { return fenced_latest(nodes) + kNotifyTimeout; }
 
   /// `fencing` is the XML of a fencing resource from stack_config.
   Pacemaker(Cluster& cluster, WaitHub& hub, std::string fencing);
@@ -100,8 +102,8 @@ class Pacemaker {
   /// fails.
   void bring_up();
   /// Records that corosync and Pacemaker already run on all nodes, for example after restoring a checkpoint.
-  void take_over() { corosync_.take_over(cluster_.nodes()); }
-  //ALIAS void take_over() { mark_as_started(); }  ///< name in earlier releases
+  void mark_as_started() { corosync_.mark_as_started(cluster_.nodes()); }
+  void take_over() { mark_as_started(); }  ///< name in earlier releases
   /// Starts corosync on these nodes, waits until they are members together with those that already run it,
   /// and starts Pacemaker.
   void start(const std::vector<Node*>& nodes);
@@ -129,23 +131,23 @@ class Pacemaker {
   /// Waits until the resource runs on exactly these nodes.
   void wait_started(const std::string& resource, const NodeSet& expected, Duration limit);
   void wait_view(const std::string& what, Duration limit,
-                 const std::function<Seen(const PacemakerView&)>& seen);
+                 const std::function<PredicateResult(const PacemakerView&)>& seen);
   /// Copies the logs of the running nodes to the directory of the console logs.
   void keep_logs();
 
  private:
-  Node& any() { return corosync_.any(); }
-  void keeping_logs_on_error(const std::function<void()>& work);
+  Node& any_started_node() { return corosync_.any(); }
+  void run_and_save_logs_on_error(const std::function<void()>& work);
   /// Ensures that the node's pacemaker-fenced knows the fence devices. On a busy host the daemon gives up
   /// connecting to the CIB manager after ten seconds and continues without devices (Pacemaker 2.1.5,
   /// setup_cib() in daemons/fenced/pacemaker-fenced.c). This function then kills it, and Pacemaker restarts
   /// it.
-  void connect_fencer(Node& node);
+  void ensure_fencer_has_devices(Node& node);
 
   Cluster& cluster_;
   WaitHub& hub_;
   Corosync corosync_;
-  const std::string fencing_;
+  const std::string fencing_resource_xml_;
 };
 
 }  // namespace o2lab

@@ -16,13 +16,13 @@ std::vector<StackStep> pacemaker_steps(const ClusterPlan& plan) {
     steps.push_back({.name = name,
                      .leads_to = leads_to,
                      .scripts = on_nodes(1, nodes, script),
-                     .limit = Corosync::kCommand,
+                     .limit = Corosync::kCommandTimeout,
                      .settle = settle});
   };
   // Corosync must have all members first: Pacemaker fences nodes that it does not see at its start.
   add("corosync and Pacemaker", Ready::pacemaker, plan.nodes,
       stack_config::pacemaker_files(stack_config::power_switch(plan.nodes)) +
-          stack_config::start_corosync(plan.topology, plan.nodes, Corosync::kToken),
+          stack_config::start_corosync(plan.topology, plan.nodes, Corosync::kTokenTimeout),
       [](const StackParts& parts, const std::vector<Node*>& nodes) {
         Corosync(parts.cluster, parts.hub).wait_members(nodes, numbers_of(nodes));
       });
@@ -31,9 +31,9 @@ std::vector<StackStep> pacemaker_steps(const ClusterPlan& plan) {
         Pacemaker::running_on(parts.cluster, parts.hub).wait_all_online();
       });
   add("the clone", Ready::managed, 1,
-      stack_config::add_resource(stack_config::membership_clone(plan.topology, Pacemaker::kVolume)),
+      stack_config::add_resource(stack_config::membership_clone(plan.topology, Pacemaker::kVolumeResource)),
       [](const StackParts& parts, const std::vector<Node*>&) {
-        Pacemaker::running_on(parts.cluster, parts.hub).wait_started_everywhere(Pacemaker::kVolume);
+        Pacemaker::running_on(parts.cluster, parts.hub).wait_started_everywhere(Pacemaker::kVolumeResource);
       });
   return steps;
 }

@@ -15,10 +15,10 @@ namespace o2lab {
 
 namespace {
 
-constexpr const char* kDir = "/sys/kernel/debug/o2probe";
+constexpr const char* kProbeDebugfsDir = "/sys/kernel/debug/o2probe";
 
 /// Parses a line of the form SEQ TIME_NS up|down NODE UUID|- GLOBAL DEPTH COMM:PID PRIORITY.
-ProbeEvent parse_line(const std::string& line) {
+ProbeEvent parse_probe_event_line(const std::string& line) {
   ProbeEvent event;
   std::istringstream in(line);
   std::string what, rest;
@@ -26,7 +26,7 @@ ProbeEvent parse_line(const std::string& line) {
   in >> event.sequence >> event.time_ns >> what >> event.node >> event.region >> global >> event.depth >>
       event.task >> event.priority;
   const bool is_complete = !in.fail() && !(in >> rest);
-  const bool is_global = event.region == Probe::kUnbound;
+  const bool is_global = event.region == Probe::kAllRegions;
   if (!is_complete || (what != "up" && what != "down") || (global != 0) != is_global)
     fail(ErrorKind::check, "o2probe: what is \"{}\" among its events?", line);
   event.up = what == "up";
@@ -36,7 +36,7 @@ ProbeEvent parse_line(const std::string& line) {
 }  // namespace
 
 std::string text_of(const ProbeEvent& event) {
-  return fmt::format("{} {} {}", event.region == Probe::kUnbound ? "global" : event.region, event.node,
+  return fmt::format("{} {} {}", event.region == Probe::kAllRegions ? "global" : event.region, event.node,
                      event.up ? "up" : "down");
 }
 
@@ -50,12 +50,12 @@ std::vector<ProbeEvent> parse_probe_events(const std::string& text) {
   std::vector<ProbeEvent> out;
   for (const std::string& line : split_lines(text)) {
     if (line.rfind("# lost", 0) == 0) fail(ErrorKind::check, "o2probe: {}: its list is full", line);
-    out.push_back(parse_line(line));
+    out.push_back(parse_probe_event_line(line));
   }
   return out;
 }
 
-std::string out_of_turn(const std::vector<ProbeEvent>& events) {
+std::string event_order_error(const std::vector<ProbeEvent>& events) {
   std::map<std::string, bool> last;
   uint64_t expected = events.empty() ? 0 : events.front().sequence;
   for (const ProbeEvent& event : events) {
@@ -85,10 +85,10 @@ Probe::~Probe() {
 
 std::string Probe::write(const std::string& file, const std::string& text) {
   return without_line_end(
-      node_.sh(fmt::format("o2work call write {}/{} {}", kDir, file, shell_quoted(text))));
+      node_.sh(fmt::format("o2work call write {}/{} {}", kProbeDebugfsDir, file, shell_quoted(text))));
 }
 
-std::string Probe::listen(const std::string& region, int priority, const char* how) {
+std::string Probe::register_callbacks(const std::string& region, int priority, const char* how) {
   return write("register", fmt::format("{} {}{}", region, priority, how));
 }
 
@@ -98,14 +98,14 @@ std::string Probe::remove(const std::string& region, int priority) {
 
 void Probe::delay(Duration time) {
   const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(time).count();
-  node_.sh(fmt::format("echo {} > {}/delay_ms", ms, kDir));
+  node_.sh(fmt::format("echo {} > {}/delay_ms", ms, kProbeDebugfsDir));
 }
 
 std::vector<ProbeEvent> Probe::events() {
-  return parse_probe_events(node_.sh(fmt::format("cat {}/events", kDir)));
+  return parse_probe_events(node_.sh(fmt::format("cat {}/events", kProbeDebugfsDir)));
 }
 
-std::vector<ProbeEvent> Probe::news() {
+std::vector<ProbeEvent> Probe::new_events() {
   std::vector<ProbeEvent> out;
   for (ProbeEvent& event : events())
     if (event.sequence > last_sequence_) out.push_back(std::move(event));
@@ -119,10 +119,10 @@ std::string Probe::query(const std::string& file, const std::string& request) {
   return without_line_end(node_.sh(
       fmt::format("r=$(o2work call write {0}/{1} {2})\n"
                   "if [ \"$r\" = ok ]; then exec 3<>{0}/{1} && echo {2} >&3 && cat <&3; else echo $r; fi",
-                  kDir, file, shell_quoted(request))));
+                  kProbeDebugfsDir, file, shell_quoted(request))));
 }
 
-std::string Probe::map(const std::string& region) {
+std::string Probe::live_nodes_in_region(const std::string& region) {
   return query("map", region);
 }
 

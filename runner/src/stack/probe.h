@@ -36,11 +36,11 @@ std::vector<ProbeEvent> parse_probe_events(const std::string& text);
 /// Checks the order of the events for each callback and node: "up" must come first, "up" and "down" must
 /// alternate, and calls must not overlap. Returns a one-line error, or an empty string if the order is
 /// correct.
-std::string out_of_turn(const std::vector<ProbeEvent>& events);
-//ALIAS /// The name of event_order_error() in earlier releases.
-//ALIAS inline std::string out_of_turn(const std::vector<ProbeEvent>& events) {
-//ALIAS   return event_order_error(events);
-//ALIAS }
+std::string event_order_error(const std::vector<ProbeEvent>& events);
+/// The name of event_order_error() in earlier releases.
+inline std::string out_of_turn(const std::vector<ProbeEvent>& events) {
+  return event_order_error(events);
+}
 
 /// Gives access to heartbeat functions that only kernel code can call. The module o2probe stays loaded on the
 /// node while this object exists. Requests return "ok", the requested value, or the name of the errno.
@@ -48,8 +48,8 @@ class Probe {
  public:
   /// The region name for a callback that is not bound to a region. Such a callback gets a node's first "up"
   /// and last "down" over all regions.
-  static constexpr const char* kUnbound = "-";
-  //ALIAS static constexpr const char* kUnbound = kAllRegions;  ///< name in earlier releases
+  static constexpr const char* kAllRegions = "-";
+  static constexpr const char* kUnbound = kAllRegions;  ///< name in earlier releases
 
   /// Loads the kernel module o2probe on `node`. Throws ErrorKind::check if that fails.
   explicit Probe(Node& node);
@@ -59,15 +59,17 @@ class Probe {
 
   /// Registers an "up" and a "down" callback. Callbacks with a lower priority are called first. They do not
   /// pin the region, except before part 10 of the membership patch series, where every bound callback does.
-  std::string add(const std::string& region, int priority) { return listen(region, priority, ""); }
-  /// Registers "up" and "down" heartbeat callbacks that pin the region, as a DLM domain does.
-  std::string add_holder(const std::string& region, int priority) {
-    return listen(region, priority, " hold");
+  std::string add(const std::string& region, int priority) {
+    return register_callbacks(region, priority, "");
   }
-  //ALIAS /// The name of add_pinning_callbacks() in earlier releases.
-  //ALIAS std::string add_holder(const std::string& region, int priority) {
-  //ALIAS   return add_pinning_callbacks(region, priority);
-  //ALIAS }
+  /// Registers "up" and "down" heartbeat callbacks that pin the region, as a DLM domain does.
+  std::string add_pinning_callbacks(const std::string& region, int priority) {
+    return register_callbacks(region, priority, " hold");
+  }
+  /// The name of add_pinning_callbacks() in earlier releases.
+  std::string add_holder(const std::string& region, int priority) {
+    return add_pinning_callbacks(region, priority);
+  }
   std::string remove(const std::string& region, int priority);
   /// Makes every heartbeat callback of o2probe sleep for this time from now on, in whole milliseconds.
   void delay(Duration time);
@@ -75,16 +77,16 @@ class Probe {
   /// Returns all callback invocations since the module was loaded.
   std::vector<ProbeEvent> events();
   /// Returns the heartbeat callback invocations since the last call of new_events() or new_events_text().
-  std::vector<ProbeEvent> news();
-  std::string told() { return text_of(news()); }
-  //ALIAS std::vector<ProbeEvent> news() { return new_events(); }  ///< name in earlier releases
-  //ALIAS std::string told() { return new_events_text(); }  ///< name in earlier releases
+  std::vector<ProbeEvent> new_events();
+  std::string new_events_text() { return text_of(new_events()); }
+  std::vector<ProbeEvent> news() { return new_events(); }  ///< name in earlier releases
+  std::string told() { return new_events_text(); }         ///< name in earlier releases
 
   /// Returns the live nodes of a region, such as "1 2". With kUnbound it returns the nodes that are live in
   /// any region.
-  std::string map(const std::string& region);
-  //ALIAS /// The name of live_nodes_in_region() in earlier releases.
-  //ALIAS std::string map(const std::string& region) { return live_nodes_in_region(region); }
+  std::string live_nodes_in_region(const std::string& region);
+  /// The name of live_nodes_in_region() in earlier releases.
+  std::string map(const std::string& region) { return live_nodes_in_region(region); }
   /// Returns "1" if the node is live in the region, and "0" otherwise.
   std::string status(const std::string& region, int node);
   /// Registers or unregisters a heartbeat backend named o2probe that creates no regions. `request` is
@@ -94,7 +96,7 @@ class Probe {
   std::string unload();
 
  private:
-  std::string listen(const std::string& region, int priority, const char* how);
+  std::string register_callbacks(const std::string& region, int priority, const char* how);
   std::string write(const std::string& file, const std::string& text);
   std::string query(const std::string& file, const std::string& request);
 

@@ -17,7 +17,7 @@ TEST(Probe, ParsesTheEventList) {
   EXPECT_EQ(events[0].time_ns, 81234567890u);
   EXPECT_TRUE(events[0].up);
   EXPECT_EQ(events[0].node, 2);
-  EXPECT_EQ(events[0].region, Probe::kUnbound);
+  EXPECT_EQ(events[0].region, Probe::kAllRegions);
   EXPECT_EQ(events[0].depth, 1);
   EXPECT_EQ(events[0].task, "ln:412");
   EXPECT_EQ(events[0].priority, -5);
@@ -41,9 +41,9 @@ TEST(Probe, UpAndDownMustAlternatePerCallbackAndNode) {
       "4 1 up 2 A 0 1 ln:1 6\n"
       "5 1 up 3 A 0 1 ln:1 6\n"
       "6 1 down 2 A 0 1 rm:1 6\n";
-  EXPECT_EQ(out_of_turn(parse_probe_events(in_order)), "");
+  EXPECT_EQ(event_order_error(parse_probe_events(in_order)), "");
   const auto wrong = [&](const std::string& line) {
-    return out_of_turn(parse_probe_events(in_order + line + "\n"));
+    return event_order_error(parse_probe_events(in_order + line + "\n"));
   };
   EXPECT_EQ(wrong("7 1 up 2 A 0 1 ln:1 6"), "");
   EXPECT_EQ(wrong("7 1 up 2 A 0 1 ln:1 7"), "");

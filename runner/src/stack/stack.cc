@@ -57,7 +57,7 @@ std::string stack_error(const std::string& stack, const std::string& file_system
   }
   if (std::count(names.begin(), names.end(), stack) == 0)
     return fmt::format("\"{}\" is not a cluster stack: use {}", stack, fmt::join(names, ", "));
-  if (supporting_stacks.empty()) return file_system_error(file_system);
+  if (supporting_stacks.empty()) return file_system_name_error(file_system);
   if (std::count(supporting_stacks.begin(), supporting_stacks.end(), stack) == 0)
     return fmt::format("{} does not run on the stack {}: use {}", file_system, stack,
                        fmt::join(supporting_stacks, ", "));
@@ -70,7 +70,7 @@ const StackRow& stack_named(const std::string& name) {
   fail(ErrorKind::input, "{}", stack_error(name, ""));
 }
 
-std::string stack_lacks(const ClusterPlan& plan) {
+std::string stack_requirements_error(const ClusterPlan& plan) {
   const StackRow& row = stack_of(plan.topology);
   return row.lacks == nullptr ? "" : row.lacks(plan);
 }

@@ -125,7 +125,7 @@ struct StackRow {
   /// Returns the stack's timing settings as text for the results. If the pointer is null, the results show
   /// the topology's o2cb settings.
   std::string (*settings)(const Topology&){};
-  /// A script that prints a node's view of the membership, in the input format of compare_views().
+  /// A script that prints a node's view of the membership, in the input format of compare_membership_views().
   const char* views_script = "";
   /// A script that prints one line per DLM domain or lockspace of a node, with the number of lock resources.
   const char* lockspaces_script = "";
@@ -146,9 +146,11 @@ inline const StackRow& stack_of(const Topology& topology) {
 std::string stack_error(const std::string& stack, const std::string& file_system);
 /// Returns a one-line error if the plan's kernel, image or topology cannot run its stack, and otherwise an
 /// empty string.
-std::string stack_lacks(const ClusterPlan& plan);
-//ALIAS /// The name of stack_requirements_error() in earlier releases.
-//ALIAS inline std::string stack_lacks(const ClusterPlan& plan) { return stack_requirements_error(plan); }
+std::string stack_requirements_error(const ClusterPlan& plan);
+/// The name of stack_requirements_error() in earlier releases.
+inline std::string stack_lacks(const ClusterPlan& plan) {
+  return stack_requirements_error(plan);
+}
 /// Returns the steps that bring booted nodes to the state `until`.
 std::vector<StackStep> steps_until(const ClusterPlan& plan, Ready until);
 

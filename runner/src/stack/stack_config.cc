@@ -8,7 +8,7 @@
 
 namespace o2lab::stack_config {
 
-std::string into(const std::string& file, const std::string& text) {
+std::string write_file_command(const std::string& file, const std::string& text) {
   return fmt::format("cat > {} <<'END-OF-FILE'\n{}\nEND-OF-FILE\n", file, text);
 }
 
@@ -30,7 +30,7 @@ std::string corosync(const Topology& topology, int nodes, Duration token) {
 
 std::string start_corosync(const Topology& topology, int nodes, Duration token) {
   return "set -e\nmkdir -p /etc/corosync /var/lib/corosync /var/log/corosync\n" +
-         into("/etc/corosync/corosync.conf", corosync(topology, nodes, token)) + "corosync\n";
+         write_file_command("/etc/corosync/corosync.conf", corosync(topology, nodes, token)) + "corosync\n";
 }
 
 std::string pacemaker_files(const std::string& fencing) {
@@ -39,18 +39,20 @@ std::string pacemaker_files(const std::string& fencing) {
   return "set -e\n"
          "mkdir -p /var/log/pacemaker\n"
          "for d in cib pengine cores blackbox; do mkdir -p /var/lib/pacemaker/$d; done\n" +
-         into("/var/lib/pacemaker/cib/cib.xml", cib(fencing)) +
+         write_file_command("/var/lib/pacemaker/cib/cib.xml", cib(fencing)) +
          "chmod 0600 /var/lib/pacemaker/cib/cib.xml\n"
          "chown -R hacluster:haclient /var/lib/pacemaker /var/log/pacemaker\n";
 }
 
 std::string add_resource(const std::string& xml) {
-  return into("/run/resource.xml", xml) + "cibadmin --create --scope resources --xml-file /run/resource.xml";
+  return write_file_command("/run/resource.xml", xml) +
+         "cibadmin --create --scope resources --xml-file /run/resource.xml";
 }
 
 namespace {
 
-std::string stonith(const std::string& id, const std::string& type, int nodes, const std::string& more) {
+std::string stonith_resource_xml(const std::string& id, const std::string& type, int nodes,
+                                 const std::string& more) {
   std::string names;
   for (int node = 1; node <= nodes; ++node) names += fmt::format("{}node{}", node > 1 ? " " : "", node);
   return fmt::format(
@@ -64,19 +66,19 @@ std::string stonith(const std::string& id, const std::string& type, int nodes, c
 }  // namespace
 
 std::string power_switch(int nodes, const std::string& delays) {
-  if (delays.empty()) return stonith("power", "fence_o2lab", nodes, "");
-  return stonith(
+  if (delays.empty()) return stonith_resource_xml("power", "fence_o2lab", nodes, "");
+  return stonith_resource_xml(
       "power", "fence_o2lab", nodes,
       fmt::format("    <nvpair id=\"power-delays\" name=\"pcmk_delay_base\" value=\"{}\"/>\n", delays));
 }
 
 std::string poison_pills(int nodes, const std::string& device) {
   // sbd resets the fenced node, which works at once. An orderly power-off may hang on a broken node.
-  return stonith("pills", "fence_o2sbd", nodes,
-                 fmt::format(R"(    <nvpair id="pills-device" name="devices" value="{}"/>
+  return stonith_resource_xml("pills", "fence_o2sbd", nodes,
+                              fmt::format(R"(    <nvpair id="pills-device" name="devices" value="{}"/>
     <nvpair id="pills-off" name="pcmk_off_action" value="reboot"/>
 )",
-                             device));
+                                          device));
 }
 
 std::string cib(const std::string& fencing) {
@@ -106,7 +108,7 @@ std::string cib(const std::string& fencing) {
  <status/>
 </cib>
 )",
-      Pacemaker::kElection / 1s, Pacemaker::kFencing / 1s, fencing);
+      Pacemaker::kElectionTimeout / 1s, Pacemaker::kFenceTimeout / 1s, fencing);
 }
 
 std::string xml_of(const Clone& clone) {
@@ -139,9 +141,9 @@ std::string membership_clone(const Topology& topology, const std::string& id, in
                       {"directory", o2cb_script::mount_point(volume)},
                       {"fstype", "ocfs2"},
                       {"cluster", topology.cluster}},
-       .operations = {{"start", 0s, Pacemaker::kNotify},
-                      {"stop", 0s, Pacemaker::kNotify},
-                      {"notify", 0s, Pacemaker::kNotify},
+       .operations = {{"start", 0s, Pacemaker::kNotifyTimeout},
+                      {"stop", 0s, Pacemaker::kNotifyTimeout},
+                      {"notify", 0s, Pacemaker::kNotifyTimeout},
                       {"monitor", 30s, 120s}}});
 }
 

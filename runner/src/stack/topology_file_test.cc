@@ -32,7 +32,7 @@ std::string valid_file_with(const std::string& old_line, const std::string& new_
 }
 
 std::string error_of(const std::string& text) {
-  std::string out = refusal_of([&] { parse_topology(text, "lab/x.toml"); });
+  std::string out = input_error_of([&] { parse_topology(text, "lab/x.toml"); });
   EXPECT_EQ(out.find('\n'), std::string::npos) << out;
   return out;
 }

@@ -20,9 +20,9 @@ struct CaseSamples {
 
 using SamplesByCase = std::map<CaseKey, CaseSamples>;
 
-SamplesByCase group_by_case(const std::vector<Sample>& samples) {
+SamplesByCase group_by_case(const std::vector<CaseResultSample>& samples) {
   SamplesByCase out;
-  for (const Sample& s : samples) {
+  for (const CaseResultSample& s : samples) {
     if (s.verdict == "skip" || s.verdict == "error") continue;  // no verdict on the kernel
     CaseSamples& side = out[{s.name, s.flavour, s.topology}];
     ++side.ran;
@@ -30,40 +30,44 @@ SamplesByCase group_by_case(const std::vector<Sample>& samples) {
       ++side.failed;
       continue;
     }
-    for (const auto& [name, seconds] : s.seconds) side.seconds[name].push_back(seconds);
+    for (const auto& [name, seconds] : s.interval_seconds) side.seconds[name].push_back(seconds);
   }
   return out;
 }
 
-CaseKey without_name(CaseKey key) {
+CaseKey key_without_case_name(CaseKey key) {
   key.name.clear();
   return key;
 }
 
-std::set<CaseKey> environments_of(const SamplesByCase& sides) {
+std::set<CaseKey> kernel_topology_pairs_of(const SamplesByCase& sides) {
   std::set<CaseKey> out;
-  for (const auto& [key, side] : sides) out.insert(without_name(key));
+  for (const auto& [key, side] : sides) out.insert(key_without_case_name(key));
   return out;
 }
 
 /// Finds, for a case in the second set of results, the case in the first set (the baseline) to compare it
 /// with. In this class, "environment" means a kernel flavour together with a topology.
-class Pairing {
+class BaselineCaseMatcher {
  public:
-  Pairing(const SamplesByCase& a, const SamplesByCase& b)
-      : a_(a), b_(b), environments_a_(environments_of(a)), environments_b_(environments_of(b)) {}
+  BaselineCaseMatcher(const SamplesByCase& a, const SamplesByCase& b)
+      : a_(a),
+        b_(b),
+        environments_a_(kernel_topology_pairs_of(a)),
+        environments_b_(kernel_topology_pairs_of(b)) {}
 
   SamplesByCase::const_iterator find_baseline(const CaseKey& after) const {
     const auto same = a_.find(after);
-    if (same != a_.end() || environments_a_.count(without_name(after)) > 0) return same;
+    if (same != a_.end() || environments_a_.count(key_without_case_name(after)) > 0) return same;
     // The baseline has nothing in this environment. Match the case by name alone, provided that each set ran
     // it in exactly one environment that the other set lacks.
     const auto only = find_unique(a_, after.name);
-    if (only == a_.end() || environments_b_.count(without_name(only->first)) > 0) return a_.end();
+    if (only == a_.end() || environments_b_.count(key_without_case_name(only->first)) > 0) return a_.end();
     return find_unique(b_, after.name) == b_.end() ? a_.end() : only;
   }
   std::string environment_label(const CaseKey& before, const CaseKey& after) const {
-    const std::string one = label_of(without_name(before)), other = label_of(without_name(after));
+    const std::string one = label_of(key_without_case_name(before)),
+                      other = label_of(key_without_case_name(after));
     if (one != other) return one + " against " + other;
     return environments_a_.size() == 1 && environments_b_.size() == 1 ? "" : one;
   }
@@ -83,102 +87,107 @@ class Pairing {
 /// Returns one value per case: the median of ln(duration in b / duration in a) over the case's intervals. The
 /// intervals of one case are not independent, so they count as one value. If `whole_case` is set, only the
 /// total duration of each case is used, otherwise only its other intervals.
-std::vector<double> log_changes_by_case(const std::vector<ComparedInterval>& intervals, bool whole_case) {
+std::vector<double> median_log_duration_ratio_per_case(const std::vector<ComparedInterval>& intervals,
+                                                       bool whole_case) {
   std::map<std::string, std::vector<double>> by_case;
   for (const ComparedInterval& i : intervals)
-    if (const double before = median(i.a), after = median(i.b);
-        (i.name == kWholeCase) == whole_case && before > 0 && after > 0)
+    if (const double before = median(i.seconds_in_a), after = median(i.seconds_in_b);
+        (i.name == kWholeCaseIntervalName) == whole_case && before > 0 && after > 0)
       by_case[i.label()].push_back(std::log(after / before));
   std::vector<double> out;
   for (const auto& [label, values] : by_case) out.push_back(median(values));
   return out;
 }
 
-void correct_for_multiple_tests(Comparison& comparison) {
+void correct_for_multiple_tests(RunSetComparison& comparison) {
   std::vector<double> p;
   std::vector<ComparedInterval*> known;
   for (ComparedInterval& i : comparison.intervals) {
-    if (!i.shift.known) continue;
+    if (!i.shift.has_interval) continue;
     known.push_back(&i);
-    p.push_back(i.p);
+    p.push_back(i.p_value);
   }
   const std::vector<bool> holds = benjamini_hochberg(p);
   for (size_t i = 0; i < known.size(); ++i) {
-    known[i]->holds = holds[i];
-    comparison.hold += holds[i] ? 1 : 0;
-    comparison.differ += known[i]->shift.differs() ? 1 : 0;
+    known[i]->is_significant = holds[i];
+    comparison.significant_corrected += holds[i] ? 1 : 0;
+    comparison.significant_uncorrected += known[i]->shift.is_significant() ? 1 : 0;
   }
-  comparison.looked_at = known.size();
+  comparison.compared = known.size();
 }
 
 }  // namespace
 
 std::string ComparedInterval::text() const {
-  if (!shift.known)
+  if (!shift.has_interval)
     return fmt::format("too few to tell ({} and {}; 4 and 4 are enough), medians {:.2f} and {:.2f} s",
-                       a.size(), b.size(), median(a), median(b));
-  const std::string range =
-      fmt::format("95 % CI {:.2f} to {:.2f} s", shift.interval.low, shift.interval.high);
-  if (!shift.differs()) return fmt::format("no difference shown ({:+.2f} s, {})", shift.median, range);
+                       seconds_in_a.size(), seconds_in_b.size(), median(seconds_in_a), median(seconds_in_b));
+  const std::string range = fmt::format("95 % CI {:.2f} to {:.2f} s", shift.confidence_interval.low,
+                                        shift.confidence_interval.high);
+  if (!shift.is_significant()) return fmt::format("no difference shown ({:+.2f} s, {})", shift.median, range);
   const bool slower = shift.median > 0;
   return fmt::format("{} by {:.2f} s, 95 % CI {:.2f} to {:.2f} s", slower ? "slower" : "faster",
-                     std::abs(shift.median), slower ? shift.interval.low : -shift.interval.high,
-                     slower ? shift.interval.high : -shift.interval.low);
+                     std::abs(shift.median),
+                     slower ? shift.confidence_interval.low : -shift.confidence_interval.high,
+                     slower ? shift.confidence_interval.high : -shift.confidence_interval.low);
 }
 
-std::string OverallChange::text() const {
+std::string OverallDurationChange::text() const {
   const auto percent = [](double logarithm) { return 100 * (std::exp(logarithm) - 1); };
-  if (!shift.known) return fmt::format("too few pairs to tell ({}; 6 are enough)", pairs);
-  const double low = percent(shift.interval.low), high = percent(shift.interval.high);
-  if (!shift.differs())
+  if (!shift.has_interval)
+    return fmt::format("too few pairs to tell ({}; 6 are enough)", compared_case_count);
+  const double low = percent(shift.confidence_interval.low), high = percent(shift.confidence_interval.high);
+  if (!shift.is_significant())
     return fmt::format("no difference shown ({:+.1f} %, 95 % CI {:.1f} to {:.1f} %, {} pairs)",
-                       percent(shift.median), low, high, pairs);
+                       percent(shift.median), low, high, compared_case_count);
   const bool slower = shift.median > 0;
   return fmt::format("{} by {:.1f} %, 95 % CI {:.1f} to {:.1f} % ({} pairs)", slower ? "slower" : "faster",
-                     std::abs(percent(shift.median)), slower ? low : -high, slower ? high : -low, pairs);
+                     std::abs(percent(shift.median)), slower ? low : -high, slower ? high : -low,
+                     compared_case_count);
 }
 
-std::string Comparison::together() const {
-  if (looked_at < 2) return "";
+std::string RunSetComparison::multiple_testing_text() const {
+  if (compared < 2) return "";
   return fmt::format(
       "{} of {} intervals differ if each is tested alone, up to {:.0f} by chance; corrected for multiple tests (Benjamini-Hochberg, 5 %): {}",
-      differ, looked_at, std::ceil(0.05 * static_cast<double>(looked_at)),
-      hold == 0 ? "none" : std::to_string(hold));
+      significant_uncorrected, compared, std::ceil(0.05 * static_cast<double>(compared)),
+      significant_corrected == 0 ? "none" : std::to_string(significant_corrected));
 }
 
-Comparison compare(const std::vector<Sample>& a, const std::vector<Sample>& b) {
-  Comparison out;
+RunSetComparison compare(const std::vector<CaseResultSample>& a, const std::vector<CaseResultSample>& b) {
+  RunSetComparison out;
   const SamplesByCase one = group_by_case(a), other = group_by_case(b);
-  const Pairing pairing(one, other);
+  const BaselineCaseMatcher pairing(one, other);
   std::set<CaseKey> paired;
   for (const auto& [key, after] : other) {
     const auto found = pairing.find_baseline(key);
     if (found == one.end()) {
-      out.only_b.push_back(ComparedCase{key.name, pairing.environment_label(key, key)}.label());
+      out.cases_only_in_b.push_back(ComparedCase{key.name, pairing.environment_label(key, key)}.label());
       continue;
     }
     paired.insert(found->first);
     const CaseSamples& before = found->second;
-    ++out.in_both;
+    ++out.common_case_count;
     const ComparedCase what{key.name, pairing.environment_label(found->first, key)};
-    const ComparedVerdict verdict{what,          before.ran,
-                                  before.failed, after.ran,
-                                  after.failed,  fisher(before.failed, before.ran, after.failed, after.ran)};
+    const ComparedVerdict verdict{
+        what,      before.ran,   before.failed,
+        after.ran, after.failed, fisher_exact_p_value(before.failed, before.ran, after.failed, after.ran)};
     if (before.failed == 0 && after.failed > 0) out.new_failures.push_back(verdict);
-    if (before.failed > 0 && after.failed == 0) out.mended.push_back(verdict);
+    if (before.failed > 0 && after.failed == 0) out.fixed.push_back(verdict);
     for (const auto& [name, seconds] : after.seconds)
       if (const auto earlier = before.seconds.find(name); earlier != before.seconds.end())
-        out.intervals.push_back({what, name, earlier->second, seconds, shift_of(earlier->second, seconds),
+        out.intervals.push_back({what, name, earlier->second, seconds,
+                                 estimate_location_shift(earlier->second, seconds),
                                  shift_p_value(earlier->second, seconds)});
   }
   for (const auto& [key, before] : one)
     if (paired.count(key) == 0)
-      out.only_a.push_back(ComparedCase{key.name, pairing.environment_label(key, key)}.label());
+      out.cases_only_in_a.push_back(ComparedCase{key.name, pairing.environment_label(key, key)}.label());
   correct_for_multiple_tests(out);
-  const std::vector<double> whole = log_changes_by_case(out.intervals, true),
-                            others = log_changes_by_case(out.intervals, false);
-  out.overall = {{kWholeCase, whole.size(), shift_of_pairs(whole)},
-                 {"other intervals", others.size(), shift_of_pairs(others)}};
+  const std::vector<double> whole = median_log_duration_ratio_per_case(out.intervals, true),
+                            others = median_log_duration_ratio_per_case(out.intervals, false);
+  out.overall = {{kWholeCaseIntervalName, whole.size(), estimate_paired_location_shift(whole)},
+                 {"other intervals", others.size(), estimate_paired_location_shift(others)}};
   return out;
 }
 

@@ -10,19 +10,20 @@ namespace comparison_test {
 using testing::ElementsAre;
 using testing::SizeIs;
 
-std::vector<Sample> samples(const char* name, const char* verdict, const std::vector<double>& seconds) {
-  std::vector<Sample> out;
+std::vector<CaseResultSample> samples(const char* name, const char* verdict,
+                                      const std::vector<double>& seconds) {
+  std::vector<CaseResultSample> out;
   for (const double s : seconds) out.push_back({name, verdict, {{"stall", s}}});
   return out;
 }
 
 TEST(Comparison, ShowsTheShift) {
   // The differences b - a are at least 0.7, 0.8 or 0.9 s; all 16 are between 0.5 and 1.1.
-  const Comparison c =
+  const RunSetComparison c =
       compare(samples("A.B", "pass", {5, 5.1, 5.2, 5.3}), samples("A.B", "pass", {5.8, 5.9, 6, 6.1}));
   ASSERT_THAT(c.intervals, SizeIs(1));
   EXPECT_EQ(c.intervals[0].text(), "slower by 0.80 s, 95 % CI 0.50 to 1.10 s");
-  const Comparison back =
+  const RunSetComparison back =
       compare(samples("A.B", "pass", {5.8, 5.9, 6, 6.1}), samples("A.B", "pass", {5, 5.1, 5.2, 5.3}));
   EXPECT_EQ(back.intervals[0].text(), "faster by 0.80 s, 95 % CI 0.50 to 1.10 s");
 }
@@ -37,29 +38,29 @@ TEST(Comparison, ShowsNoDifference) {
 }
 
 TEST(Comparison, FindsNewAndFixedFailures) {
-  std::vector<Sample> a = {{"A.new", "pass", {}},   {"A.old", "fail", {}},  {"A.both", "fail", {}},
-                           {"A.gone", "pass", {}},  {"A.skip", "pass", {}}, {"A.flaky", "pass", {}},
-                           {"A.flaky", "fail", {}}, {"A.lab", "pass", {}}};
-  std::vector<Sample> b = {{"A.new", "fail", {}},  {"A.old", "pass", {}},  {"A.both", "fail", {}},
-                           {"A.come", "pass", {}}, {"A.skip", "skip", {}}, {"A.flaky", "fail", {}},
-                           {"A.lab", "pass", {}},  {"A.lab", "error", {}}};
-  const Comparison c = compare(a, b);
+  std::vector<CaseResultSample> a = {{"A.new", "pass", {}},   {"A.old", "fail", {}},  {"A.both", "fail", {}},
+                                     {"A.gone", "pass", {}},  {"A.skip", "pass", {}}, {"A.flaky", "pass", {}},
+                                     {"A.flaky", "fail", {}}, {"A.lab", "pass", {}}};
+  std::vector<CaseResultSample> b = {{"A.new", "fail", {}},  {"A.old", "pass", {}},  {"A.both", "fail", {}},
+                                     {"A.come", "pass", {}}, {"A.skip", "skip", {}}, {"A.flaky", "fail", {}},
+                                     {"A.lab", "pass", {}},  {"A.lab", "error", {}}};
+  const RunSetComparison c = compare(a, b);
   ASSERT_THAT(c.new_failures, SizeIs(1));
-  EXPECT_EQ(c.new_failures[0].test, "A.new");
-  ASSERT_THAT(c.mended, SizeIs(1));
-  EXPECT_EQ(c.mended[0].test, "A.old");
-  EXPECT_THAT(c.only_a, ElementsAre("A.gone", "A.skip"));
-  EXPECT_THAT(c.only_b, ElementsAre("A.come"));
-  EXPECT_EQ(c.in_both, 5);
+  EXPECT_EQ(c.new_failures[0].case_name, "A.new");
+  ASSERT_THAT(c.fixed, SizeIs(1));
+  EXPECT_EQ(c.fixed[0].case_name, "A.old");
+  EXPECT_THAT(c.cases_only_in_a, ElementsAre("A.gone", "A.skip"));
+  EXPECT_THAT(c.cases_only_in_b, ElementsAre("A.come"));
+  EXPECT_EQ(c.common_case_count, 5);
 }
 
 TEST(Comparison, ComparesSingleRunsOverAllCases) {
-  std::vector<Sample> a, b;
+  std::vector<CaseResultSample> a, b;
   for (int i = 1; i <= 8; ++i) {
-    a.push_back({"A." + std::to_string(i), "pass", {{kWholeCase, 10.0 * i}}});
-    b.push_back({"A." + std::to_string(i), "pass", {{kWholeCase, 11.0 * i}}});
+    a.push_back({"A." + std::to_string(i), "pass", {{kWholeCaseIntervalName, 10.0 * i}}});
+    b.push_back({"A." + std::to_string(i), "pass", {{kWholeCaseIntervalName, 11.0 * i}}});
   }
-  const Comparison c = compare(a, b);
+  const RunSetComparison c = compare(a, b);
   EXPECT_EQ(c.overall.at(0).text(), "slower by 10.0 %, 95 % CI 10.0 to 10.0 % (8 pairs)");
   EXPECT_EQ(c.overall.at(1).text(), "too few pairs to tell (0; 6 are enough)");
   EXPECT_EQ(compare(b, a).overall.at(0).text(), "faster by 9.1 %, 95 % CI 9.1 to 9.1 % (8 pairs)");
@@ -71,81 +72,86 @@ TEST(Comparison, IgnoresTimesOfFailedCases) {
   auto a = samples("A.B", "pass", {1, 2, 3, 4});
   auto b = a;
   b.push_back({"A.B", "fail", {{"stall", 1000}}});
-  EXPECT_EQ(compare(a, b).intervals[0].b.size(), 4U);
+  EXPECT_EQ(compare(a, b).intervals[0].seconds_in_b.size(), 4U);
 }
 
-Sample on(Sample one, const char* flavour, const char* topology) {
+CaseResultSample on(CaseResultSample one, const char* flavour, const char* topology) {
   one.flavour = flavour;
   one.topology = topology;
   return one;
 }
 
 TEST(Comparison, SeparatesKernelsAndTopologies) {
-  const Sample quick{"A.B", "pass", {{kWholeCase, 16}}}, slow{"A.B", "pass", {{kWholeCase, 97}}};
-  const std::vector<Sample> both = {on(quick, "lab", "own"), on(slow, "lab", "kernel-defaults"),
-                                    on(quick, "debug", "own")};
-  const Comparison same = compare(both, both);
-  EXPECT_EQ(same.in_both, 3);
+  const CaseResultSample quick{"A.B", "pass", {{kWholeCaseIntervalName, 16}}},
+      slow{"A.B", "pass", {{kWholeCaseIntervalName, 97}}};
+  const std::vector<CaseResultSample> both = {on(quick, "lab", "own"), on(slow, "lab", "kernel-defaults"),
+                                              on(quick, "debug", "own")};
+  const RunSetComparison same = compare(both, both);
+  EXPECT_EQ(same.common_case_count, 3);
   ASSERT_THAT(same.intervals, SizeIs(3));
-  for (const ComparedInterval& i : same.intervals) EXPECT_THAT(i.a, SizeIs(1)) << i.label();
+  for (const ComparedInterval& i : same.intervals) EXPECT_THAT(i.seconds_in_a, SizeIs(1)) << i.label();
   EXPECT_EQ(same.intervals[1].label(), "A.B on lab, kernel-defaults");
-  const Comparison part = compare({both[0]}, {both[1], both[2]});
-  EXPECT_EQ(part.in_both, 0) << "it is unclear which of the two to compare with";
-  EXPECT_THAT(part.only_a, ElementsAre("A.B on lab, own"));
+  const RunSetComparison part = compare({both[0]}, {both[1], both[2]});
+  EXPECT_EQ(part.common_case_count, 0) << "it is unclear which of the two to compare with";
+  EXPECT_THAT(part.cases_only_in_a, ElementsAre("A.B on lab, own"));
 }
 
 TEST(Comparison, ComparesAcrossKernelsIfTheSetsShareNone) {
-  std::vector<Sample> lab = {on({"A.B", "pass", {}}, "lab", "own"), on({"A.D", "pass", {}}, "debug", "own")};
-  std::vector<Sample> none = {on({"A.B", "fail", {}}, "lab@none", "own"), lab[1]};
-  const Comparison c = compare(lab, none);
-  EXPECT_EQ(c.in_both, 2);
+  std::vector<CaseResultSample> lab = {on({"A.B", "pass", {}}, "lab", "own"),
+                                       on({"A.D", "pass", {}}, "debug", "own")};
+  std::vector<CaseResultSample> none = {on({"A.B", "fail", {}}, "lab@none", "own"), lab[1]};
+  const RunSetComparison c = compare(lab, none);
+  EXPECT_EQ(c.common_case_count, 2);
   ASSERT_THAT(c.new_failures, SizeIs(1));
   EXPECT_EQ(c.new_failures[0].label(), "A.B on lab, own against lab@none, own");
 }
 
 TEST(Comparison, IntervalsOfACaseCountOnce) {
   const auto side = [](double of_one) {
-    std::vector<Sample> out = samples("A.6", "pass", {5});
+    std::vector<CaseResultSample> out = samples("A.6", "pass", {5});
     for (int i = 1; i <= 6; ++i) {
-      Sample one{"A." + std::to_string(i), "pass", {}};
-      for (int k = 0; k < 9; ++k) one.seconds.emplace_back("i" + std::to_string(k), i == 1 ? of_one : 10);
+      CaseResultSample one{"A." + std::to_string(i), "pass", {}};
+      for (int k = 0; k < 9; ++k)
+        one.interval_seconds.emplace_back("i" + std::to_string(k), i == 1 ? of_one : 10);
       out.push_back(one);
     }
     return out;
   };
-  const OverallChange all = compare(side(10), side(20)).overall.at(1);
-  EXPECT_EQ(all.pairs, 6U) << "one pair per case, not 55 intervals";
+  const OverallDurationChange all = compare(side(10), side(20)).overall.at(1);
+  EXPECT_EQ(all.compared_case_count, 6U) << "one pair per case, not 55 intervals";
 }
 
 TEST(Comparison, CorrectsForMultipleTests) {
   // p is 0.029 for 4 and 4 values that do not overlap: not significant among 40 tests, unless most of them
   // are like that.
   const auto side = [](int moved, double by) {
-    std::vector<Sample> out;
+    std::vector<CaseResultSample> out;
     for (int k = 0; k < 4; ++k) {
-      Sample one{"A.B", "pass", {}};
+      CaseResultSample one{"A.B", "pass", {}};
       for (int i = 0; i < 40; ++i)
-        one.seconds.emplace_back("i" + std::to_string(i), 5 + 0.1 * k + (i < moved ? by : 0));
+        one.interval_seconds.emplace_back("i" + std::to_string(i), 5 + 0.1 * k + (i < moved ? by : 0));
       out.push_back(one);
     }
     return out;
   };
-  const Comparison one = compare(side(1, 0), side(1, 3));
-  EXPECT_NEAR(one.intervals[0].p, 2.0 / 70, 1e-9);
-  EXPECT_TRUE(one.intervals[0].shift.differs());
-  EXPECT_FALSE(one.intervals[0].holds);
+  const RunSetComparison one = compare(side(1, 0), side(1, 3));
+  EXPECT_NEAR(one.intervals[0].p_value, 2.0 / 70, 1e-9);
+  EXPECT_TRUE(one.intervals[0].shift.is_significant());
+  EXPECT_FALSE(one.intervals[0].is_significant);
   EXPECT_EQ(
-      one.together(),
+      one.multiple_testing_text(),
       "1 of 40 intervals differ if each is tested alone, up to 2 by chance; corrected for multiple tests (Benjamini-Hochberg, 5 %): none");
-  const Comparison most = compare(side(30, 0), side(30, 3));
-  EXPECT_EQ(most.hold, 30U);
-  EXPECT_EQ(compare(samples("A.B", "pass", {5}), samples("A.B", "pass", {5})).together(), "");
+  const RunSetComparison most = compare(side(30, 0), side(30, 3));
+  EXPECT_EQ(most.significant_corrected, 30U);
+  EXPECT_EQ(compare(samples("A.B", "pass", {5}), samples("A.B", "pass", {5})).multiple_testing_text(), "");
 }
 
 TEST(Comparison, NewFailuresHaveAProbability) {
-  const std::vector<Sample> before(4, Sample{"A.B", "pass", {}}), now(4, Sample{"A.B", "fail", {}});
-  EXPECT_NEAR(compare(before, now).new_failures.at(0).p, 2.0 / 70, 1e-9);
-  EXPECT_EQ(compare({before[0]}, {now[0]}).new_failures.at(0).p, 1) << "one run on each side is no evidence";
+  const std::vector<CaseResultSample> before(4, CaseResultSample{"A.B", "pass", {}}),
+      now(4, CaseResultSample{"A.B", "fail", {}});
+  EXPECT_NEAR(compare(before, now).new_failures.at(0).p_value, 2.0 / 70, 1e-9);
+  EXPECT_EQ(compare({before[0]}, {now[0]}).new_failures.at(0).p_value, 1)
+      << "one run on each side is no evidence";
 }
 
 }  // namespace comparison_test

@@ -17,53 +17,54 @@ namespace o2lab {
 struct FailureRate {
   int64_t ran = 0;
   int64_t failed = 0;
-  double share() const { return ran == 0 ? 0 : static_cast<double>(failed) / static_cast<double>(ran); }
+  double fraction() const { return ran == 0 ? 0 : static_cast<double>(failed) / static_cast<double>(ran); }
   void add(const CaseResult& result);
 };
 
 /// The rule that ended a series of trials. The Wilson interval is valid only if the number of trials did not
 /// depend on their results.
-enum class Sampling {
+enum class StoppingRule {
   fixed,    ///< the number of trials was fixed in advance
   outcome,  ///< the trials stopped at the first failure, or when the failure rate was known well enough
 };
 /// Returns the rule that ended the repetitions of a run, from `statistics.sampling` in its results. The
 /// default is a fixed number of trials.
-Sampling sampling_of(const RunResult& run);
+StoppingRule stopping_rule_of(const RunResult& run);
 /// Returns the 95 % confidence interval of a failure rate. It is the Wilson interval if the number of trials
 /// was fixed. Otherwise it is a confidence sequence, which stays valid when the results decide when to stop.
-Range interval_of(const FailureRate& rate, Sampling sampling);
+Range failure_rate_interval_95(const FailureRate& rate, StoppingRule sampling);
 /// Returns the JSON key under which the confidence interval of a failure rate is stored: "wilson_95" or
 /// "confidence_sequence_95".
-const char* key_of(Sampling sampling);
+const char* confidence_interval_json_key(StoppingRule sampling);
 
 /// Formats a failure rate, as in "3 of 20 failed, 15 % [5.2-36]". The brackets hold the 95 % confidence
 /// interval in percent.
-std::string text_of(const FailureRate& rate, Sampling sampling = Sampling::fixed);
+std::string text_of(const FailureRate& rate, StoppingRule sampling = StoppingRule::fixed);
 /// Formats a fraction as a percentage with two significant digits: "15", "5.2", "0.52".
 std::string percent(double fraction);
 
 /// Failure rate of one case on one kernel.
-struct CaseRate {
-  std::string test;    ///< full name of the case, "Suite.Name"
-  std::string kernel;  ///< kernel flavour, optionally with "@PART" for a prefix of the patch series
+struct CaseFailureRate {
+  std::string case_name;  ///< full name of the case, "Suite.Name"
+  std::string kernel;     ///< kernel flavour, optionally with "@PART" for a prefix of the patch series
   FailureRate rate;
 };
 /// Returns the rates of all cases with more than one verdict, in the order in which the cases first ran.
-std::vector<CaseRate> repeated_case_rates(const std::vector<CaseResult>& cases);
+std::vector<CaseFailureRate> repeated_case_rates(const std::vector<CaseResult>& cases);
 /// Returns a JSON array with one object per case. Each object has the keys "case", "kernel", "ran", "failed"
 /// and "rate", and the confidence interval [low, high] under the key from confidence_interval_json_key().
-nlohmann::json rates_json(const std::vector<CaseRate>& rates, Sampling sampling = Sampling::fixed);
+nlohmann::json rates_json(const std::vector<CaseFailureRate>& rates,
+                          StoppingRule sampling = StoppingRule::fixed);
 
 /// Returns whether to stop repeating a case because too many consecutive trials were inconclusive. A trial is
 /// inconclusive if, for example, it has no verdict or fails for an unrelated reason. The limit is 3 trials.
 /// The limit is 10 if an earlier trial was conclusive, because later trials then probably will be too. All
 /// commands that repeat cases use this rule.
-bool should_give_up(int inconclusive_in_a_row, bool any_conclusive);
+bool too_many_inconclusive_trials(int inconclusive_in_a_row, bool any_conclusive);
 
 /// Decides when `o2lab run --until-confident` has run each case often enough to know its failure rate. Uses a
 /// confidence sequence, which stays valid although it is checked after every trial.
-class RateQuestion {
+class RateEstimator {
  public:
   struct Options {
     double confidence = 0.95;  ///< required confidence level, between 0.5 and 1
@@ -75,18 +76,18 @@ class RateQuestion {
   /// What is known about the failure rate of a case. `open`: more trials are needed. `narrow`: the confidence
   /// interval is as narrow as Options::within demands. `below` and `above`: the failure rate is below or
   /// above Options::rate. `no_verdict`: the trials were stopped because too many in a row had no verdict.
-  enum class Answer { open, narrow, below, above, no_verdict };
+  enum class Decision { open, narrow, below, above, no_verdict };
 
-  explicit RateQuestion(const Options& options) : options_(options) {}
+  explicit RateEstimator(const Options& options) : options_(options) {}
   /// Registers a case before its first trial, so that the case is listed even if it never gets a result.
-  void expect(const std::string& test) { cases_[test]; }
+  void add_case(const std::string& test) { cases_[test]; }
   void add(const CaseResult& result);
   /// Returns whether the case needs no more trials, because its failure rate is known well enough or because
   /// too many consecutive trials had no verdict.
-  bool answered(const std::string& test) const { return answer(test) != Answer::open; }
-  Answer answer(const std::string& test) const;
+  bool is_decided(const std::string& test) const { return decision(test) != Decision::open; }
+  Decision decision(const std::string& test) const;
   /// Returns one line per case, such as "Suite.Name: 0 of 116 failed, below 5 % with 95 % confidence".
-  std::vector<std::string> texts() const;
+  std::vector<std::string> summary_lines() const;
   nlohmann::json json() const;
 
  private:
@@ -94,11 +95,11 @@ class RateQuestion {
     FailureRate rate;
     int runs_without_verdict = 0;  ///< consecutive runs without a verdict
   };
-  Answer answer_for(const Case& one) const;
+  Decision decision_for(const Case& one) const;
   std::string text(const Case& one) const;
   Options options_;
   std::map<std::string, Case> cases_;
 };
-const char* name_of(RateQuestion::Answer answer);
+const char* name_of(RateEstimator::Decision answer);
 
 }  // namespace o2lab

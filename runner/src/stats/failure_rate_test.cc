@@ -13,7 +13,7 @@
 namespace o2lab {
 namespace failure_rate_test {
 
-using Answer = RateQuestion::Answer;
+using Answer = RateEstimator::Decision;
 using testing::ElementsAre;
 using testing::HasSubstr;
 
@@ -50,13 +50,13 @@ TEST(FailureRate, TextHasTheIntervalInTwoDigits) {
 TEST(FailureRate, UsesTheConfidenceSequenceIfResultsEndedTheRun) {
   // Wilson's interval at 95 % contains the true rate only 79 to 89 % of the time if sampling stops at the
   // first failure.
-  EXPECT_EQ(text_of(FailureRate{1, 1}, Sampling::outcome), "1 of 1 failed, 100 % [2.5-100]");
-  EXPECT_EQ(text_of(FailureRate{20, 0}, Sampling::outcome), "0 of 20 failed, 0 % [0-22]");
+  EXPECT_EQ(text_of(FailureRate{1, 1}, StoppingRule::outcome), "1 of 1 failed, 100 % [2.5-100]");
+  EXPECT_EQ(text_of(FailureRate{20, 0}, StoppingRule::outcome), "0 of 20 failed, 0 % [0-22]");
   RunResult run;
   run.cases = {result(Verdict::pass), result(Verdict::fail)};
-  const std::string fixed = repetition_lines(run).front();
+  const std::string fixed = repeated_case_summary_lines(run).front();
   run.statistics["sampling"] = "outcome";
-  EXPECT_NE(repetition_lines(run).front(), fixed);
+  EXPECT_NE(repeated_case_summary_lines(run).front(), fixed);
   EXPECT_THAT(repetitions_html(run), HasSubstr("confidence sequence"));
   const auto stored = nlohmann::json::parse(results_json(run));
   EXPECT_FALSE(stored["rates"][0].contains("wilson_95"));
@@ -64,23 +64,23 @@ TEST(FailureRate, UsesTheConfidenceSequenceIfResultsEndedTheRun) {
 }
 
 /// How often an interval at 95 % misses `rate` if each sample ends with its first failure or after 40 trials.
-double missed(double rate, Sampling sampling) {
+double missed(double rate, StoppingRule sampling) {
   double out = 0;
   double none = 1;  // probability of no failure so far
   for (int64_t n = 1; n <= 40; ++n) {
-    const Range hit = interval_of({n, 1}, sampling);
+    const Range hit = failure_rate_interval_95({n, 1}, sampling);
     if (hit.low > rate || hit.high < rate) out += none * rate;
     none *= 1 - rate;
   }
-  const Range never = interval_of({40, 0}, sampling);
+  const Range never = failure_rate_interval_95({40, 0}, sampling);
   return out + (never.high < rate ? none : 0);
 }
 
 TEST(FailureRate, IntervalIsValidIfTheFirstFailureEndsTheRun) {
   double worst_wilson = 0;
   for (double rate = 0.02; rate < 0.99; rate += 0.01) {
-    EXPECT_LE(missed(rate, Sampling::outcome), 0.05) << rate;
-    worst_wilson = std::max(worst_wilson, missed(rate, Sampling::fixed));
+    EXPECT_LE(missed(rate, StoppingRule::outcome), 0.05) << rate;
+    worst_wilson = std::max(worst_wilson, missed(rate, StoppingRule::fixed));
   }
   EXPECT_GT(worst_wilson, 0.1) << "otherwise the confidence sequence would be unnecessary";
 }
@@ -88,14 +88,14 @@ TEST(FailureRate, IntervalIsValidIfTheFirstFailureEndsTheRun) {
 TEST(FailureRate, ShowsRepeatedCasesByKernel) {
   RunResult run;
   run.cases = {result(Verdict::pass)};
-  EXPECT_TRUE(repetition_lines(run).empty());
+  EXPECT_TRUE(repeated_case_summary_lines(run).empty());
   EXPECT_EQ(repetitions_html(run), "");
   run.cases.push_back(result(Verdict::fail));
-  EXPECT_THAT(repetition_lines(run), ElementsAre("Fencing.Hung: 1 of 2 failed, 50 % [9.5-91]"));
+  EXPECT_THAT(repeated_case_summary_lines(run), ElementsAre("Fencing.Hung: 1 of 2 failed, 50 % [9.5-91]"));
   EXPECT_THAT(repetitions_html(run), HasSubstr("<li>Fencing.Hung: 1 of 2 failed, 50 % [9.5-91]</li>"));
   for (int i = 0; i < 3; ++i) run.cases.push_back(result(Verdict::pass, "lab@none"));
   run.answers = {"an answer"};
-  EXPECT_THAT(repetition_lines(run),
+  EXPECT_THAT(repeated_case_summary_lines(run),
               ElementsAre("an answer", "Fencing.Hung on lab: 1 of 2 failed, 50 % [9.5-91]",
                           "Fencing.Hung on lab@none: 0 of 3 failed, 0 % [0-56]"));
   const auto stored = nlohmann::json::parse(results_json(run));
@@ -106,64 +106,66 @@ TEST(FailureRate, ShowsRepeatedCasesByKernel) {
 }
 
 TEST(ShouldGiveUp, WaitsLongerAfterAConclusiveRun) {
-  EXPECT_FALSE(should_give_up(2, false));
-  EXPECT_TRUE(should_give_up(3, false));
-  EXPECT_FALSE(should_give_up(9, true));
-  EXPECT_TRUE(should_give_up(10, true));
+  EXPECT_FALSE(too_many_inconclusive_trials(2, false));
+  EXPECT_TRUE(too_many_inconclusive_trials(3, false));
+  EXPECT_FALSE(too_many_inconclusive_trials(9, true));
+  EXPECT_TRUE(too_many_inconclusive_trials(10, true));
 }
 
-std::vector<std::string> unmet_by(const RateQuestion& question) {
+std::vector<std::string> unmet_by(const RateEstimator& question) {
   RunResult run;
-  add_rate_answer(run, question);
-  return unmet_conditions(run, false);
+  store_rate_result(run, question);
+  return unmet_pass_conditions(run, false);
 }
 
 TEST(RateEstimator, DecidesWhetherTheRateIsBelowOrAboveTheLimit) {
-  RateQuestion question({.confidence = 0.95, .within = 0.1, .rate = 0.05});
-  question.expect("Fencing.Hung");
+  RateEstimator question({.confidence = 0.95, .within = 0.1, .rate = 0.05});
+  question.add_case("Fencing.Hung");
   int trials = 0;
-  for (; !question.answered("Fencing.Hung"); ++trials) question.add(result(Verdict::pass));
+  for (; !question.is_decided("Fencing.Hung"); ++trials) question.add(result(Verdict::pass));
   EXPECT_EQ(trials, 116);
-  EXPECT_THAT(question.texts(), ElementsAre("Fencing.Hung: 0 of 116 failed, below 5 % with 95 % confidence"));
+  EXPECT_THAT(question.summary_lines(),
+              ElementsAre("Fencing.Hung: 0 of 116 failed, below 5 % with 95 % confidence"));
   EXPECT_THAT(unmet_by(question), testing::IsEmpty());
-  RateQuestion other({.confidence = 0.95, .within = 0.1, .rate = 0.05});
-  for (trials = 0; trials == 0 || !other.answered("Fencing.Hung"); ++trials) other.add(result(Verdict::fail));
+  RateEstimator other({.confidence = 0.95, .within = 0.1, .rate = 0.05});
+  for (trials = 0; trials == 0 || !other.is_decided("Fencing.Hung"); ++trials)
+    other.add(result(Verdict::fail));
   EXPECT_EQ(trials, 2);
-  EXPECT_EQ(other.answer("Fencing.Hung"), Answer::above);
+  EXPECT_EQ(other.decision("Fencing.Hung"), Answer::above);
   EXPECT_THAT(unmet_by(other), testing::SizeIs(1));
   EXPECT_EQ(other.json()["cases"][0]["answer"], "above");
 }
 
 TEST(RateEstimator, StopsWhenTheIntervalIsNarrow) {
-  RateQuestion question({.confidence = 0.95, .within = 0.1, .rate = {}});
+  RateEstimator question({.confidence = 0.95, .within = 0.1, .rate = {}});
   int trials = 0;
-  for (; trials == 0 || !question.answered("Fencing.Hung"); ++trials) question.add(result(Verdict::pass));
+  for (; trials == 0 || !question.is_decided("Fencing.Hung"); ++trials) question.add(result(Verdict::pass));
   EXPECT_GT(trials, 10);
   EXPECT_LT(trials, 40);
-  EXPECT_EQ(question.answer("Fencing.Hung"), Answer::narrow);
+  EXPECT_EQ(question.decision("Fencing.Hung"), Answer::narrow);
   EXPECT_THAT(unmet_by(question), testing::IsEmpty()) << "without a rate, failures decide";
 }
 
 TEST(RateEstimator, DecidesEachCaseSeparately) {
-  RateQuestion question({.confidence = 0.95, .within = 0.49, .rate = {}});
-  question.expect("Fencing.Hung");
-  question.expect("Fencing.Other");
+  RateEstimator question({.confidence = 0.95, .within = 0.49, .rate = {}});
+  question.add_case("Fencing.Hung");
+  question.add_case("Fencing.Other");
   question.add(result(Verdict::pass));
-  EXPECT_TRUE(question.answered("Fencing.Hung"));
-  EXPECT_FALSE(question.answered("Fencing.Other"));
+  EXPECT_TRUE(question.is_decided("Fencing.Hung"));
+  EXPECT_FALSE(question.is_decided("Fencing.Other"));
 }
 
 TEST(RateEstimator, GivesUpCasesWithoutVerdict) {
-  RateQuestion question({.confidence = 0.95, .within = 0.1, .rate = 0.05});
+  RateEstimator question({.confidence = 0.95, .within = 0.1, .rate = 0.05});
   question.add(result(Verdict::error));
   question.add(result(Verdict::error));
-  EXPECT_FALSE(question.answered("Fencing.Hung"));
+  EXPECT_FALSE(question.is_decided("Fencing.Hung"));
   question.add(result(Verdict::pass));
   for (int i = 0; i < 9; ++i) question.add(result(Verdict::error));
-  EXPECT_FALSE(question.answered("Fencing.Hung")) << "it had a verdict before";
+  EXPECT_FALSE(question.is_decided("Fencing.Hung")) << "it had a verdict before";
   question.add(result(Verdict::error));
-  EXPECT_EQ(question.answer("Fencing.Hung"), Answer::no_verdict);
-  EXPECT_TRUE(question.answered("Fencing.Hung"));
+  EXPECT_EQ(question.decision("Fencing.Hung"), Answer::no_verdict);
+  EXPECT_TRUE(question.is_decided("Fencing.Hung"));
   EXPECT_THAT(unmet_by(question), testing::SizeIs(1));
 }
 

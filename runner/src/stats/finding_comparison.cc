@@ -8,17 +8,18 @@
 
 namespace o2lab {
 
-bool FindingTally::only_on(size_t side) const {
+bool FindingTally::occurred_only_on(size_t side) const {
   const size_t other = 1 - side;
-  if (all.at(other).failed > 0) return false;
-  return all.at(side).failed > 0 || (discarded.at(side) > 0 && discarded.at(other) == 0);
+  if (rates_in_all_trials.at(other).failed > 0) return false;
+  return rates_in_all_trials.at(side).failed > 0 ||
+         (counts_in_discarded_attempts.at(side) > 0 && counts_in_discarded_attempts.at(other) == 0);
 }
 
 std::string FindingTally::count_text(size_t side) const {
   std::vector<std::string> parts;
-  if (const FailureRate& rate = all.at(side); rate.failed > 0)
+  if (const FailureRate& rate = rates_in_all_trials.at(side); rate.failed > 0)
     parts.push_back(fmt::format("{} of {} run{}", rate.failed, rate.ran, rate.ran == 1 ? "" : "s"));
-  if (const int64_t count = discarded.at(side); count > 0)
+  if (const int64_t count = counts_in_discarded_attempts.at(side); count > 0)
     parts.push_back(fmt::format("{} retried attempt{}", count, count == 1 ? "" : "s"));
   return fmt::format("{}", fmt::join(parts, ", "));
 }
@@ -27,11 +28,11 @@ nlohmann::json tally_json(const FindingTally& tally, const std::array<std::strin
   nlohmann::json out{{"kind", name_of(tally.example.kind)},
                      {"place", tally.id ? tally.id->place : ""},
                      {"text", summary_of(tally.example)},
-                     {"confidence", tally.confidence}};
+                     {"confidence", tally.confidence_that_rates_differ}};
   for (const size_t side : {0U, 1U})
-    out[sides.at(side)] = {{"ran", tally.all.at(side).ran},
-                           {"seen", tally.all.at(side).failed},
-                           {"seen_in_retried_attempts", tally.discarded.at(side)}};
+    out[sides.at(side)] = {{"ran", tally.rates_in_all_trials.at(side).ran},
+                           {"seen", tally.rates_in_all_trials.at(side).failed},
+                           {"seen_in_retried_attempts", tally.counts_in_discarded_attempts.at(side)}};
   return out;
 }
 
@@ -41,18 +42,19 @@ void FindingComparison::add(size_t side, std::optional<int64_t> pair, const Case
     for (const Finding& finding : findings) {
       const FindingId& id = *ids.insert(id_of(finding)).first;
       Example& example =
-          examples_.try_emplace(id, Example{finding, pair.has_value(), examples_.size()}).first->second;
+          example_by_finding_.try_emplace(id, Example{finding, pair.has_value(), example_by_finding_.size()})
+              .first->second;
       if (pair && !example.paired) example = {finding, true, example.number};
     }
     return ids;
   };
   Run run{side, pair, result.has_verdict(), result.counts_as_failure()};
   run.findings = ids_of(failures_of(result));
-  run.discarded = ids_of(discarded_findings(result));
+  run.discarded = ids_of(findings_of_discarded_attempts(result));
   runs_.push_back(std::move(run));
 }
 
-KernelComparison FindingComparison::compare(const std::optional<FindingId>& id) const {
+KernelComparison FindingComparison::compare_kernels_for(const std::optional<FindingId>& id) const {
   KernelComparison out(options_);
   CaseResult outcome;
   for (const Run& run : runs_) {
@@ -63,7 +65,8 @@ KernelComparison FindingComparison::compare(const std::optional<FindingId>& id) 
   return out;
 }
 
-std::array<bool, 2> FindingComparison::matched(const std::optional<FindingId>& id) const {
+std::array<bool, 2> FindingComparison::other_kernel_had_finding_as_often(
+    const std::optional<FindingId>& id) const {
   constexpr int kMinPairs = 3;
   std::map<int64_t, std::array<const Run*, 2>> pairs;
   std::array<int, 2> unpaired{}, paired{};
@@ -89,44 +92,45 @@ std::array<bool, 2> FindingComparison::matched(const std::optional<FindingId>& i
 }
 
 FindingTally FindingComparison::tally(const std::optional<FindingId>& id) const {
-  FindingTally out{id, id ? examples_.at(*id).finding : Finding()};
+  FindingTally out{id, id ? example_by_finding_.at(*id).finding : Finding()};
   for (const Run& run : runs_) {
     const bool shows = run.shows(id);
-    if (!shows && id && run.discarded.contains(*id)) ++out.discarded.at(run.side);
+    if (!shows && id && run.discarded.contains(*id)) ++out.counts_in_discarded_attempts.at(run.side);
     if (!run.has_verdict) continue;
     const auto count = [&](FailureRate& rate) { rate = {rate.ran + 1, rate.failed + (shows ? 1 : 0)}; };
-    count(out.all.at(run.side));
-    if (run.pair) count(out.paired.at(run.side));
+    count(out.rates_in_all_trials.at(run.side));
+    if (run.pair) count(out.rates_in_paired_trials.at(run.side));
   }
-  const KernelComparison comparison = compare(id);
-  out.confidence = comparison.confidence();
-  out.differs = comparison.differ();
-  out.matched = matched(id);
+  const KernelComparison comparison = compare_kernels_for(id);
+  out.confidence_that_rates_differ = comparison.confidence_that_rates_differ();
+  out.rates_differ_significantly = comparison.rates_differ_significantly();
+  out.other_kernel_had_it_as_often = other_kernel_had_finding_as_often(id);
   return out;
 }
 
 std::vector<FindingTally> FindingComparison::tallies() const {
   std::vector<FindingId> ids;
-  ids.reserve(examples_.size());
-  for (const auto& [id, example] : examples_) ids.push_back(id);
+  ids.reserve(example_by_finding_.size());
+  for (const auto& [id, example] : example_by_finding_) ids.push_back(id);
   std::ranges::sort(ids, {}, [&](const FindingId& id) {
-    return std::pair(-severity_of(id.kind), examples_.at(id).number);
+    return std::pair(-severity_of(id.kind), example_by_finding_.at(id).number);
   });
   std::vector<FindingTally> out{tally(std::nullopt)};
   for (const FindingId& id : ids) out.push_back(tally(id));
   return out;
 }
 
-std::vector<std::string> finding_lines(const std::map<std::string, FindingComparison>& comparisons,
-                                       const std::array<std::string, 2>& kernels) {
+std::vector<std::string> finding_difference_lines(const std::map<std::string, FindingComparison>& comparisons,
+                                                  const std::array<std::string, 2>& kernels) {
   std::multimap<int, std::string, std::greater<>> lines;
   for (const auto& [test, comparison] : comparisons)
     for (const FindingTally& tally : comparison.tallies())
       for (const size_t side : {0U, 1U})
-        if (tally.id && (tally.only_on(side) || tally.surely_more_on(side)))
-          lines.emplace(severity_of(tally.id->kind),
-                        fmt::format("{} {} on {} ({}): {}", test, tally.only_on(side) ? "only" : "more often",
-                                    kernels.at(side), tally.count_text(side), summary_of(tally.example)));
+        if (tally.id && (tally.occurred_only_on(side) || tally.significantly_more_on(side)))
+          lines.emplace(
+              severity_of(tally.id->kind),
+              fmt::format("{} {} on {} ({}): {}", test, tally.occurred_only_on(side) ? "only" : "more often",
+                          kernels.at(side), tally.count_text(side), summary_of(tally.example)));
   std::vector<std::string> out;
   out.reserve(lines.size());
   for (const auto& [severity, line] : lines) out.push_back(line);

@@ -18,9 +18,9 @@ TEST(FindingComparison, DetectsAnExtraFindingIfBothKernelsAlwaysFail) {
                    }));
     comparison.add(1, pair, recorded("A.a", record_warning));
   }
-  EXPECT_FALSE(comparison.tallies().front().differs) << "both fail in every run";
-  EXPECT_TRUE(comparison.tallies().back().surely_more_on(0));
-  EXPECT_THAT(finding_lines({{"A.a", comparison}}, {"new", "old"}),
+  EXPECT_FALSE(comparison.tallies().front().rates_differ_significantly) << "both fail in every run";
+  EXPECT_TRUE(comparison.tallies().back().significantly_more_on(0));
+  EXPECT_THAT(finding_difference_lines({{"A.a", comparison}}, {"new", "old"}),
               ElementsAre("A.a only on new (5 of 5 runs): KASAN: slab-use-after-free Write in dlm_put_lkb"));
 }
 
@@ -30,8 +30,8 @@ TEST(FindingComparison, RetriedAttemptIsReportedButIsNotEvidence) {
     comparison.add(0, pair, recorded("A.a"));
     comparison.add(1, pair, passed_after("A.a", record_hung_task));
   }
-  EXPECT_FALSE(comparison.tallies().back().differs);
-  EXPECT_THAT(finding_lines({{"A.a", comparison}}, {"new", "old"}),
+  EXPECT_FALSE(comparison.tallies().back().rates_differ_significantly);
+  EXPECT_THAT(finding_difference_lines({{"A.a", comparison}}, {"new", "old"}),
               ElementsAre("A.a only on old (9 retried attempts): hung task: cp in ocfs2_cluster_lock"));
 }
 
@@ -43,7 +43,7 @@ TEST(KernelComparison, KernelWithoutAVerdictDoesNotCountAsPassing) {
     results[1].flavour = results[3].flavour = "new";
     results[2].verdict = results[3].verdict = Verdict::skip;
     results[1].verdict = on_new;
-    return exit_code_without_difference(results);
+    return exit_code_when_kernels_do_not_differ(results);
   };
   EXPECT_EQ(exit_code_with(Verdict::pass), 0);
   EXPECT_EQ(exit_code_with(Verdict::error), 3);

@@ -19,7 +19,7 @@ double confidence_percent(double confidence) {
 
 }  // namespace
 
-size_t kernel_for_trial(uint64_t seed, int64_t pair, size_t position_in_pair) {
+size_t kernel_index_for_trial(uint64_t seed, int64_t pair, size_t position_in_pair) {
   // Hash the seed and the pair index with the splitmix64 finaliser, so that the kernel order in one pair of
   // trials is independent of the order in the other pairs.
   uint64_t x = seed + static_cast<uint64_t>(pair + 1) * 0x9e3779b97f4a7c15ULL;
@@ -28,7 +28,7 @@ size_t kernel_for_trial(uint64_t seed, int64_t pair, size_t position_in_pair) {
   return static_cast<size_t>((x ^ (x >> 31)) & 1) ^ position_in_pair;
 }
 
-int exit_code_without_difference(const std::vector<CaseResult>& results) {
+int exit_code_when_kernels_do_not_differ(const std::vector<CaseResult>& results) {
   if (std::ranges::none_of(results, &CaseResult::has_verdict)) return 4;
   std::set<std::string> kernels, with_errors;
   // For each case, the kernels on which it got a pass or fail verdict. Cases that were always skipped have no
@@ -50,90 +50,99 @@ int exit_code_without_difference(const std::vector<CaseResult>& results) {
 }
 
 void KernelComparison::add(int64_t pair, size_t kernel, const CaseResult& result) {
-  rates_[kernel].add(result);
-  Pair& entry = waiting_[pair];
+  failure_rates_[kernel].add(result);
+  Pair& entry = pending_trial_pairs_[pair];
   entry.outcomes[kernel] =
       result.has_verdict() ? (result.counts_as_failure() ? Trial::failed : Trial::passed) : Trial::no_verdict;
   // Feed the pairs of trials to the sequential test in the order of their indices. The order in which they
   // finish may depend on their results, which would bias the test.
-  for (auto at = waiting_.find(next_pair_); at != waiting_.end() && at->second.complete();
-       at = waiting_.find(next_pair_)) {
-    pairs_without_verdict_ = at->second.has_verdict() ? 0 : pairs_without_verdict_ + 1;
+  for (auto at = pending_trial_pairs_.find(next_pair_to_evaluate_);
+       at != pending_trial_pairs_.end() && at->second.complete();
+       at = pending_trial_pairs_.find(next_pair_to_evaluate_)) {
+    consecutive_pairs_without_verdict_ =
+        at->second.has_verdict() ? 0 : consecutive_pairs_without_verdict_ + 1;
     if (at->second.has_verdict())
-      evidence_.add_pair(at->second.outcomes[0] == Trial::failed, at->second.outcomes[1] == Trial::failed);
-    waiting_.erase(at);
-    ++next_pair_;
+      sequential_test_.add_pair(at->second.outcomes[0] == Trial::failed,
+                                at->second.outcomes[1] == Trial::failed);
+    pending_trial_pairs_.erase(at);
+    ++next_pair_to_evaluate_;
   }
 }
 
-double KernelComparison::confidence() const {
-  if (options_.until_confident) return evidence_.confidence();
-  return 1 - fisher(rates_[0].failed, rates_[0].ran, rates_[1].failed, rates_[1].ran);
+double KernelComparison::confidence_that_rates_differ() const {
+  if (options_.until_confident) return sequential_test_.confidence_that_rates_differ();
+  return 1 - fisher_exact_p_value(failure_rates_[0].failed, failure_rates_[0].ran, failure_rates_[1].failed,
+                                  failure_rates_[1].ran);
 }
 
-bool KernelComparison::similar() const {
+bool KernelComparison::rates_are_equal_within_tolerance() const {
   if (!options_.until_confident) return false;
   const double confidence_per_side = (1 + options_.confidence) / 2;
-  const Range a = confidence_sequence(rates_[0].failed, rates_[0].ran, confidence_per_side);
-  const Range b = confidence_sequence(rates_[1].failed, rates_[1].ran, confidence_per_side);
+  const Range a = confidence_sequence(failure_rates_[0].failed, failure_rates_[0].ran, confidence_per_side);
+  const Range b = confidence_sequence(failure_rates_[1].failed, failure_rates_[1].ran, confidence_per_side);
   return std::max(a.high - b.low, b.high - a.low) <= options_.within;
 }
 
 std::string KernelComparison::text() const {
-  std::string out = fmt::format("{} of {} failed on {}, {} of {} on {}; {:.4g} % sure that the rates differ",
-                                rates_[0].failed, rates_[0].ran, options_.a, rates_[1].failed, rates_[1].ran,
-                                options_.b, confidence_percent(confidence()));
-  if (similar())
+  std::string out =
+      fmt::format("{} of {} failed on {}, {} of {} on {}; {:.4g} % sure that the rates differ",
+                  failure_rates_[0].failed, failure_rates_[0].ran, options_.a, failure_rates_[1].failed,
+                  failure_rates_[1].ran, options_.b, confidence_percent(confidence_that_rates_differ()));
+  if (rates_are_equal_within_tolerance())
     out += fmt::format("; {} % sure that they differ by at most {} points", percent(options_.confidence),
                        percent(options_.within));
-  else if (options_.until_confident && !differ())
-    out += given_up() ? fmt::format("; given up after {} pairs in a row without two verdicts",
-                                    pairs_without_verdict_)
-                      : "; no answer yet";
+  else if (options_.until_confident && !rates_differ_significantly())
+    out += too_many_pairs_without_verdict()
+               ? fmt::format("; given up after {} pairs in a row without two verdicts",
+                             consecutive_pairs_without_verdict_)
+               : "; no answer yet";
   return out;
 }
 
-int64_t KernelComparison::pairs_needed() const {
+int64_t KernelComparison::trial_pairs_needed_for_significance() const {
   const auto failed = [&](size_t kernel, int64_t pairs) {
-    return std::llround(rates_[kernel].share() * static_cast<double>(pairs));
+    return std::llround(failure_rates_[kernel].fraction() * static_cast<double>(pairs));
   };
-  for (int64_t pairs = std::max(rates_[0].ran, rates_[1].ran) + 1; pairs <= 1000; ++pairs)
-    if (1 - fisher(failed(0, pairs), pairs, failed(1, pairs), pairs) >= options_.confidence) return pairs;
+  for (int64_t pairs = std::max(failure_rates_[0].ran, failure_rates_[1].ran) + 1; pairs <= 1000; ++pairs)
+    if (1 - fisher_exact_p_value(failed(0, pairs), pairs, failed(1, pairs), pairs) >= options_.confidence)
+      return pairs;
   return 0;
 }
 
-std::string KernelComparison::answer() const {
+std::string KernelComparison::summary() const {
   const auto on = [&](size_t kernel) {
-    return fmt::format("on {} ({} of {})", kernel == 0 ? options_.a : options_.b, rates_[kernel].failed,
-                       rates_[kernel].ran);
+    return fmt::format("on {} ({} of {})", kernel == 0 ? options_.a : options_.b,
+                       failure_rates_[kernel].failed, failure_rates_[kernel].ran);
   };
-  if (!has_both()) return fmt::format("has no verdict on {}", rates_[0].ran == 0 ? options_.a : options_.b);
+  if (!has_verdicts_on_both_kernels())
+    return fmt::format("has no verdict on {}", failure_rates_[0].ran == 0 ? options_.a : options_.b);
   if (all_passed()) return fmt::format("fails neither {} nor {}", on(0), on(1));
-  const size_t worse = rates_[1].share() > rates_[0].share() ? 1 : 0;
-  const std::string out = fmt::format("fails {}{} {}", on(worse),
-                                      rates_[1 - worse].failed == 0 ? ", not" : " and", on(1 - worse));
-  if (differ())
-    return fmt::format("{}; {:.4g} % sure that the rates differ", out, confidence_percent(confidence()));
-  const int64_t pairs = similar() ? 0 : pairs_needed();
+  const size_t worse = failure_rates_[1].fraction() > failure_rates_[0].fraction() ? 1 : 0;
+  const std::string out = fmt::format(
+      "fails {}{} {}", on(worse), failure_rates_[1 - worse].failed == 0 ? ", not" : " and", on(1 - worse));
+  if (rates_differ_significantly())
+    return fmt::format("{}; {:.4g} % sure that the rates differ", out,
+                       confidence_percent(confidence_that_rates_differ()));
+  const int64_t pairs = rates_are_equal_within_tolerance() ? 0 : trial_pairs_needed_for_significance();
   if (pairs == 0) return out + "; no difference shows";
   return out + "; too few to be sure" + (options_.until_confident ? "" : fmt::format(": --repeat {}", pairs));
 }
 
 nlohmann::json KernelComparison::json() const {
-  const Sampling sampling = options_.until_confident ? Sampling::outcome : Sampling::fixed;
+  const StoppingRule sampling = options_.until_confident ? StoppingRule::outcome : StoppingRule::fixed;
   nlohmann::json out{{"test", options_.until_confident ? "sequential" : "fisher"},
-                     {"confidence_that_they_differ", confidence()},
-                     {"differ", differ()},
-                     {"alike", similar()},
+                     {"confidence_that_they_differ", confidence_that_rates_differ()},
+                     {"differ", rates_differ_significantly()},
+                     {"alike", rates_are_equal_within_tolerance()},
                      {"kernels", nlohmann::json::array()}};
   for (const size_t kernel : {0U, 1U}) {
-    const FailureRate& rate = rates_[kernel];
-    const Range range = interval_of(rate, sampling);
+    const FailureRate& rate = failure_rates_[kernel];
+    const Range range = failure_rate_interval_95(rate, sampling);
     out["kernels"].push_back({{"kernel", kernel == 0 ? options_.a : options_.b},
                               {"ran", rate.ran},
                               {"failed", rate.failed},
-                              {"rate", rate.share()},
-                              {key_of(sampling), {range.low, range.high}}});
+                              {"rate", rate.fraction()},
+                              {confidence_interval_json_key(sampling), {range.low, range.high}}});
   }
   return out;
 }

@@ -33,7 +33,7 @@ TEST(KernelComparison, ShowsRatesAndConfidence) {
   }
   EXPECT_EQ(comparison.text(),
             "3 of 200 failed on lab@none, 0 of 600 on lab; 98.4 % sure that the rates differ");
-  EXPECT_TRUE(comparison.differ());
+  EXPECT_TRUE(comparison.rates_differ_significantly());
   EXPECT_EQ(comparison.json()["kernels"][0]["failed"], 3);
   EXPECT_EQ(comparison.json()["test"], "fisher");
 }
@@ -44,7 +44,7 @@ std::string answer_of(int pairs, int failed_on_a, int failed_on_b) {
     comparison.add(i, 0, result(i < failed_on_a ? Verdict::fail : Verdict::pass));
     comparison.add(i, 1, result(i < failed_on_b ? Verdict::fail : Verdict::pass));
   }
-  return comparison.answer();
+  return comparison.summary();
 }
 
 TEST(KernelComparison, SummaryNamesTheFailingKernelAndTheRepetitionsNeeded) {
@@ -70,7 +70,7 @@ TEST(KernelComparison, NeverShowsHundredPercent) {
 TEST(KernelComparison, StopsIfTheyDiffer) {
   KernelComparison comparison = make_comparison(true);
   int pairs = 0;
-  for (; !comparison.answered(); ++pairs) {
+  for (; !comparison.is_decided(); ++pairs) {
     comparison.add(pairs, 1, result(Verdict::pass));
     comparison.add(pairs, 0, result(Verdict::fail));
   }
@@ -82,10 +82,10 @@ TEST(KernelComparison, StopsIfTheyDiffer) {
 TEST(KernelComparison, StopsIfTheyAreSimilar) {
   KernelComparison comparison = make_comparison(true);
   int pairs = 0;
-  for (; !comparison.answered(); ++pairs)
+  for (; !comparison.is_decided(); ++pairs)
     for (const size_t kernel : {0U, 1U}) comparison.add(pairs, kernel, result(Verdict::pass));
-  EXPECT_TRUE(comparison.similar());
-  EXPECT_FALSE(comparison.differ());
+  EXPECT_TRUE(comparison.rates_are_equal_within_tolerance());
+  EXPECT_FALSE(comparison.rates_differ_significantly());
   EXPECT_GT(pairs, 40);
   EXPECT_LT(pairs, 80);
   EXPECT_THAT(comparison.text(),
@@ -107,8 +107,8 @@ TEST(KernelComparison, ResultDoesNotDependOnTheOrderInWhichTrialsFinish) {
   std::shuffle(trials.begin(), trials.end(), random);
   for (const auto& [pair, kernel] : trials)
     mixed.add(pair, kernel, result(verdicts[static_cast<size_t>(pair) * 2 + kernel]));
-  EXPECT_EQ(mixed.confidence(), in_turn.confidence());
-  EXPECT_GT(in_turn.confidence(), 0);
+  EXPECT_EQ(mixed.confidence_that_rates_differ(), in_turn.confidence_that_rates_differ());
+  EXPECT_GT(in_turn.confidence_that_rates_differ(), 0);
 }
 
 TEST(KernelComparison, IgnoresPairsWithoutVerdict) {
@@ -119,31 +119,31 @@ TEST(KernelComparison, IgnoresPairsWithoutVerdict) {
     comparison.add(pair, 0, result(Verdict::fail));
     comparison.add(pair, 1, result(Verdict::pass));
   }
-  EXPECT_TRUE(comparison.differ());
+  EXPECT_TRUE(comparison.rates_differ_significantly());
 }
 
 TEST(KernelComparison, GivesUpAKernelWithoutVerdicts) {
   KernelComparison comparison = make_comparison(true);
   for (int pair = 0; pair < 3; ++pair) {
-    EXPECT_FALSE(comparison.answered()) << pair;
+    EXPECT_FALSE(comparison.is_decided()) << pair;
     comparison.add(pair, 0, result(Verdict::error));
     comparison.add(pair, 1, result(Verdict::pass));
   }
-  EXPECT_TRUE(comparison.answered());
+  EXPECT_TRUE(comparison.is_decided());
   EXPECT_THAT(comparison.text(), HasSubstr("given up after 3 pairs in a row without two verdicts"));
 }
 
 TEST(KernelComparison, OrderWithinPairsDependsOnTheSeed) {
   int a_first = 0;
   for (int64_t pair = 0; pair < 1000; ++pair) {
-    EXPECT_NE(kernel_for_trial(7, pair, 0), kernel_for_trial(7, pair, 1));
-    a_first += kernel_for_trial(7, pair, 0) == 0 ? 1 : 0;
+    EXPECT_NE(kernel_index_for_trial(7, pair, 0), kernel_index_for_trial(7, pair, 1));
+    a_first += kernel_index_for_trial(7, pair, 0) == 0 ? 1 : 0;
   }
   EXPECT_GT(a_first, 420);
   EXPECT_LT(a_first, 580);
   int same = 0;
   for (int64_t pair = 0; pair < 1000; ++pair)
-    same += kernel_for_trial(7, pair, 0) == kernel_for_trial(8, pair, 0) ? 1 : 0;
+    same += kernel_index_for_trial(7, pair, 0) == kernel_index_for_trial(8, pair, 0) ? 1 : 0;
   EXPECT_LT(same, 600);
 }
 

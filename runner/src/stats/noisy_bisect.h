@@ -20,28 +20,28 @@ namespace o2lab {
 class NoisyBisect {
  public:
   struct Options {
-    size_t last = 1;           ///< index of the last step, which is known to fail; step 0 is known to pass
-    double confidence = 0.99;  ///< required probability that the answer is right, between 0.5 and 1
-    double background = 0;     ///< failure rate of steps before the culprit
+    size_t last = 1;             ///< index of the last step, which is known to fail; step 0 is known to pass
+    double confidence = 0.99;    ///< required probability that the answer is right, between 0.5 and 1
+    double background_rate = 0;  ///< failure rate of steps before the culprit
     /// The bisection ends with Found::never_fails if the last step passes this many trials without ever
     /// failing.
-    int64_t give_up = 100;
+    int64_t max_passes = 100;
   };
   enum class Found {
-    nothing_yet,
-    place,
+    undecided,
+    culprit,
     fails_everywhere,  ///< even the earliest testable step fails, so no step is known to be good
     never_fails,       ///< the failure does not reproduce even at the last step
-    cannot_tell,       ///< the last step cannot be tested
+    untestable,        ///< the last step cannot be tested
   };
   struct Answer {
-    Found found = Found::nothing_yet;
+    Found found = Found::undecided;
     /// The latest step that is believed to be good; the culprit comes after it. 0 for
     /// Found::fails_everywhere, where no step is good.
-    size_t passes = 0;
+    size_t last_good = 0;
     /// The earliest step that is believed to be bad. It is the culprit, unless there are untestable steps
     /// between `last_good` and this step; any of those may then be the culprit.
-    size_t fails = 0;
+    size_t first_bad = 0;
     double confidence = 0;
   };
   struct Tally {
@@ -49,41 +49,41 @@ class NoisyBisect {
   };
   /// The number of failures that must be seen at the last (known-bad) step before other steps are tested.
   /// These failures give an estimate of the failure rate.
-  static constexpr int64_t failures_before_search = 3;
+  static constexpr int64_t kMinFailuresBeforeBisecting = 3;
 
   explicit NoisyBisect(const Options& options);
 
   /// Adds the result of one trial.
   void add_trial(size_t step, bool failed);
   /// Excludes a step that cannot be tested, for example because it does not build.
-  void cannot_tell(size_t step);
+  void mark_untestable(size_t step);
 
-  Answer answer() const;
+  Answer final_result() const;
   /// Returns the step to test next, or nullopt if the search has ended. `cost` returns the relative cost of
   /// one trial of a step; the default is 1 for all steps.
-  std::optional<size_t> next(const std::function<double(size_t)>& cost = {}) const;
+  std::optional<size_t> next_step_to_test(const std::function<double(size_t)>& cost = {}) const;
   /// Returns the most probable position of the culprit and its probability.
-  Answer best() const;
-  const Tally& tally(size_t step) const { return tallies_.at(step); }
-  bool can_tell(size_t step) const { return testable_.at(step); }
+  Answer most_probable_result() const;
+  const Tally& trial_counts_at(size_t step) const { return trial_counts_by_step_.at(step); }
+  bool is_testable(size_t step) const { return is_step_testable_.at(step); }
   /// Returns the total numbers of passed and failed trials at `first_step` and all later steps.
-  Tally tally_from(size_t first_step) const;
+  Tally trial_counts_from_step_on(size_t first_step) const;
 
  private:
   /// The hypothesis that the culprit is after step `last_good` and at or before step `first_bad`. `last_good`
   /// is -1 if no earlier step can be tested. `first_bad` is Options::last + 1 if no step fails.
   struct Hypothesis {
-    int64_t passes = -1;
-    size_t fails = 0;
+    int64_t last_good = -1;
+    size_t first_bad = 0;
     double weight = 0;        ///< probability of this hypothesis
     double failure_rate = 0;  ///< expected failure rate of the culprit and all later steps
   };
   std::vector<Hypothesis> hypotheses() const;
-  Answer answer_of(const Hypothesis& hypothesis) const;
+  Answer result_for_hypothesis(const Hypothesis& hypothesis) const;
 
   Options options_;
-  std::vector<Tally> tallies_;
-  std::vector<bool> testable_;
+  std::vector<Tally> trial_counts_by_step_;
+  std::vector<bool> is_step_testable_;
 };
 
 }  // namespace o2lab

@@ -30,17 +30,17 @@ struct SearchResult {
 SearchResult search(const NoisyBisect::Options& options, const SimulatedSteps& line, Random& random) {
   NoisyBisect search(options);
   SearchResult out;
-  while (const auto step = search.next()) {
+  while (const auto step = search.next_step_to_test()) {
     out.tried.insert(*step);
     if (line.broken.count(*step) > 0) {
-      search.cannot_tell(*step);
+      search.mark_untestable(*step);
       continue;
     }
     ++out.trials;
     const double rate = *step >= line.place ? line.rate : line.background;
     search.add_trial(*step, std::generate_canonical<double, 53>(random) < rate);
   }
-  out.answer = search.answer();
+  out.answer = search.final_result();
   return out;
 }
 
@@ -48,9 +48,9 @@ TEST(NoisyBisect, FindsTheCulpritAtEveryPositionIfTheFailureIsReliable) {
   Random random(1);
   for (size_t place = 1; place <= 20; ++place) {
     const SearchResult ran = search({.last = 20}, {.place = place, .broken = {}}, random);
-    EXPECT_EQ(ran.answer.found, Found::place);
-    EXPECT_EQ(ran.answer.passes, place - 1);
-    EXPECT_EQ(ran.answer.fails, place);
+    EXPECT_EQ(ran.answer.found, Found::culprit);
+    EXPECT_EQ(ran.answer.last_good, place - 1);
+    EXPECT_EQ(ran.answer.first_bad, place);
     EXPECT_LE(ran.tried.size(), 9u) << "it tests both ends and halves the rest";
   }
 }
@@ -63,9 +63,10 @@ double wrong(double confidence, double rate, double background, int runs) {
     const size_t last = 1 + random() % 16;
     const size_t place = 1 + random() % last;
     const SearchResult ran =
-        search({.last = last, .confidence = confidence, .background = background, .give_up = 300},
+        search({.last = last, .confidence = confidence, .background_rate = background, .max_passes = 300},
                {place, rate, background, {}}, random);
-    out += ran.answer.found == Found::place && ran.answer.fails == place && ran.answer.passes + 1 == place
+    out += ran.answer.found == Found::culprit && ran.answer.first_bad == place &&
+                   ran.answer.last_good + 1 == place
                ? 0
                : 1;
   }
@@ -86,53 +87,53 @@ TEST(NoisyBisect, ToleratesBackgroundFailures) {
   Random random(5);
   int misled = 0;
   for (int run = 0; run < 50; ++run)
-    misled += search({.last = 16}, {12, 0.6, 0.2, {}}, random).answer.fails == 12 ? 0 : 1;
+    misled += search({.last = 16}, {12, 0.6, 0.2, {}}, random).answer.first_bad == 12 ? 0 : 1;
   EXPECT_GT(misled, 25);
 }
 
 TEST(NoisyBisect, AvoidsUntestableSteps) {
   Random random(7);
   const SearchResult inside = search({.last = 12}, {.place = 6, .broken = {5, 6, 7}}, random);
-  EXPECT_EQ(inside.answer.found, Found::place);
-  EXPECT_EQ(inside.answer.passes, 4u);
-  EXPECT_EQ(inside.answer.fails, 8u);
+  EXPECT_EQ(inside.answer.found, Found::culprit);
+  EXPECT_EQ(inside.answer.last_good, 4u);
+  EXPECT_EQ(inside.answer.first_bad, 8u);
   const SearchResult beside = search({.last = 12}, {.place = 9, .rate = 0.5, .broken = {5, 6, 7}}, random);
-  EXPECT_EQ(beside.answer.passes, 8u);
-  EXPECT_EQ(beside.answer.fails, 9u);
+  EXPECT_EQ(beside.answer.last_good, 8u);
+  EXPECT_EQ(beside.answer.first_bad, 9u);
 }
 
 TEST(NoisyBisect, DetectsAFailingFirstStepOrPassingLastStep) {
   Random random(9);
   EXPECT_EQ(search({.last = 8}, {.place = 0, .broken = {}}, random).answer.found, Found::fails_everywhere);
-  const SearchResult never = search({.last = 8, .give_up = 40}, {.place = 9, .broken = {}}, random);
+  const SearchResult never = search({.last = 8, .max_passes = 40}, {.place = 9, .broken = {}}, random);
   EXPECT_EQ(never.answer.found, Found::never_fails);
   EXPECT_EQ(never.trials, 40);
-  EXPECT_EQ(search({.last = 8}, {.place = 3, .broken = {8}}, random).answer.found, Found::cannot_tell);
+  EXPECT_EQ(search({.last = 8}, {.place = 3, .broken = {8}}, random).answer.found, Found::untestable);
   // Step 0 cannot be tested and step 1 fails, so the culprit may be either.
   const SearchResult low = search({.last = 8}, {.place = 1, .broken = {0}}, random);
   EXPECT_EQ(low.answer.found, Found::fails_everywhere);
-  EXPECT_EQ(low.answer.fails, 1u);
+  EXPECT_EQ(low.answer.first_bad, 1u);
 }
 
 TEST(NoisyBisect, MeasuresTheRateFirst) {
   NoisyBisect search({.last = 4});
   for (const bool failed : {false, true, false, true}) {
-    EXPECT_EQ(search.next(), 4u);
+    EXPECT_EQ(search.next_step_to_test(), 4u);
     search.add_trial(4, failed);
   }
-  EXPECT_EQ(search.next(), 4u);
+  EXPECT_EQ(search.next_step_to_test(), 4u);
   search.add_trial(4, true);
-  EXPECT_NE(search.next(), 4u);
-  EXPECT_EQ(search.tally_from(4).failed, 3);
-  EXPECT_EQ(search.tally_from(4).passed, 2);
+  EXPECT_NE(search.next_step_to_test(), 4u);
+  EXPECT_EQ(search.trial_counts_from_step_on(4).failed, 3);
+  EXPECT_EQ(search.trial_counts_from_step_on(4).passed, 2);
 }
 
 TEST(NoisyBisect, PrefersCheapTrials) {
   NoisyBisect search({.last = 16});
   for (int i = 0; i < 3; ++i) search.add_trial(16, true);
-  const size_t anywhere = search.next().value();
+  const size_t anywhere = search.next_step_to_test().value();
   EXPECT_NE(anywhere, 3u);
-  EXPECT_EQ(search.next([](size_t step) { return step == 3 ? 1.0 : 50.0; }), 3u);
+  EXPECT_EQ(search.next_step_to_test([](size_t step) { return step == 3 ? 1.0 : 50.0; }), 3u);
 }
 
 TEST(NoisyBisect, RejectsASingleStep) {

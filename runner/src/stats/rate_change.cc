@@ -18,21 +18,21 @@ double max_log_likelihood(const FailureRate& rate) {
   return term(rate.failed) + term(rate.ran - rate.failed);
 }
 
-struct SharpestChange {
+struct RateChangePoint {
   size_t first = 0;
   double ratio = 0;  ///< log-likelihood ratio of "the rate changes at run `first`" to "the rate is constant"
 };
 
-SharpestChange find_sharpest_change(const std::vector<FailureRate>& runs, const FailureRate& total,
-                                    RateDirection direction) {
-  SharpestChange out;
+RateChangePoint find_most_likely_change_point(const std::vector<FailureRate>& runs, const FailureRate& total,
+                                              RateDirection direction) {
+  RateChangePoint out;
   FailureRate before;
   for (size_t first = 1; first < runs.size(); ++first) {
     before.ran += runs[first - 1].ran;
     before.failed += runs[first - 1].failed;
     const FailureRate after{total.ran - before.ran, total.failed - before.failed};
     if (before.ran == 0 || after.ran == 0) continue;
-    const double rise = after.share() - before.share();
+    const double rise = after.fraction() - before.fraction();
     if (direction == RateDirection::up ? rise <= 0 : rise >= 0) continue;
     const double ratio = max_log_likelihood(before) + max_log_likelihood(after) - max_log_likelihood(total);
     if (ratio > out.ratio) out = {first, ratio};
@@ -56,16 +56,16 @@ void shuffle_failures(std::vector<FailureRate>& runs, const FailureRate& total, 
 
 }  // namespace
 
-RateChange rate_change(const std::vector<FailureRate>& runs, RateDirection direction) {
+FailureRateChange detect_failure_rate_change(const std::vector<FailureRate>& runs, RateDirection direction) {
   FailureRate total;
   for (const FailureRate& run : runs) {
     total.ran += run.ran;
     total.failed += run.failed;
   }
-  RateChange out;
-  const SharpestChange observed = find_sharpest_change(runs, total, direction);
+  FailureRateChange out;
+  const RateChangePoint observed = find_most_likely_change_point(runs, total, direction);
   if (observed.first == 0) return out;
-  out.first = observed.first;
+  out.first_changed_run_index = observed.first;
   for (size_t i = 0; i < runs.size(); ++i) {
     FailureRate& side = i < observed.first ? out.before : out.after;
     side.ran += runs[i].ran;
@@ -78,9 +78,10 @@ RateChange rate_change(const std::vector<FailureRate>& runs, RateDirection direc
   int as_sharp = 1;  // the observed order counts as one
   for (int i = 0; i < shuffles; ++i) {
     shuffle_failures(shuffled, total, random);
-    as_sharp += find_sharpest_change(shuffled, total, direction).ratio >= observed.ratio - tolerance ? 1 : 0;
+    as_sharp +=
+        find_most_likely_change_point(shuffled, total, direction).ratio >= observed.ratio - tolerance ? 1 : 0;
   }
-  out.probability = static_cast<double>(as_sharp) / (shuffles + 1);
+  out.p_value = static_cast<double>(as_sharp) / (shuffles + 1);
   return out;
 }
 

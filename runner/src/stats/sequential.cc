@@ -39,7 +39,7 @@ Range confidence_sequence(int64_t hits, int64_t trials, double confidence) {
   return {find_bound(observed_rate, 0), find_bound(observed_rate, 1)};
 }
 
-void RatesDiffer::add_pair(bool a_failed, bool b_failed) {
+void SequentialRateTest::add_pair(bool a_failed, bool b_failed) {
   // The rates are estimated from the earlier pairs. Half a failure and half a pass are added, so that no
   // estimate is 0 or 1.
   const auto estimate = [&](int64_t failed) {
@@ -51,15 +51,15 @@ void RatesDiffer::add_pair(bool a_failed, bool b_failed) {
   const auto log_ratio = [&](bool failed, double rate) {
     return std::log(failed ? rate / mean_rate : (1 - rate) / (1 - mean_rate));
   };
-  log_evidence_ += log_ratio(a_failed, rate_a) + log_ratio(b_failed, rate_b);
-  max_log_evidence_ = std::max(max_log_evidence_, log_evidence_);
+  log_likelihood_ratio_ += log_ratio(a_failed, rate_a) + log_ratio(b_failed, rate_b);
+  max_log_likelihood_ratio_ = std::max(max_log_likelihood_ratio_, log_likelihood_ratio_);
   ++pairs_;
   failed_a_ += a_failed ? 1 : 0;
   failed_b_ += b_failed ? 1 : 0;
 }
 
-double RatesDiffer::confidence() const {
-  return 1 - std::exp(-max_log_evidence_);
+double SequentialRateTest::confidence_that_rates_differ() const {
+  return 1 - std::exp(-max_log_likelihood_ratio_);
 }
 
 }  // namespace o2lab

@@ -21,16 +21,16 @@ Range confidence_sequence(int64_t hits, int64_t trials, double confidence);
 /// its probability under their mean. If the true rates are equal, each ratio has an expected value of at most
 /// 1. The product of the ratios then ever reaches 1/alpha with a probability of at most alpha (Turner, Ly and
 /// Grünwald, "Generic E-variables for exact sequential k-sample tests", 2024).
-class RatesDiffer {
+class SequentialRateTest {
  public:
   /// Adds the outcomes of one trial of each of the two compared kinds, a and b.
   void add_pair(bool a_failed, bool b_failed);
   /// Returns the confidence, from 0 to below 1, that the two failure rates differ. The value never decreases
   /// as trials are added.
-  double confidence() const;
+  double confidence_that_rates_differ() const;
 
  private:
-  double log_evidence_ = 0, max_log_evidence_ = 0;
+  double log_likelihood_ratio_ = 0, max_log_likelihood_ratio_ = 0;
   int64_t pairs_ = 0, failed_a_ = 0, failed_b_ = 0;
 };
 

@@ -31,7 +31,7 @@ TEST(ConfidenceSequence, IsWiderThanWilsonAndNarrowsWithTrials) {
   double width = 1;
   for (const int64_t n : {10, 100, 1000, 10000}) {
     const Range sequence = confidence_sequence(n / 5, n, 0.95);
-    const Range fixed = wilson(n / 5, n, 0.95);
+    const Range fixed = wilson_score_interval(n / 5, n, 0.95);
     EXPECT_LT(sequence.low, fixed.low);
     EXPECT_GT(sequence.high, fixed.high);
     EXPECT_LT(sequence.high - sequence.low, width);
@@ -63,7 +63,8 @@ TEST(ConfidenceSequence, IsRarelyWrongIfCheckedAfterEachTrial) {
     EXPECT_LE(count_ever_wrong(rate, [](int64_t k, int64_t n) { return confidence_sequence(k, n, 0.95); }),
               50)
         << rate;
-  EXPECT_GT(count_ever_wrong(0.2, [](int64_t k, int64_t n) { return wilson(k, n, 0.95); }), 200)
+  EXPECT_GT(count_ever_wrong(0.2, [](int64_t k, int64_t n) { return wilson_score_interval(k, n, 0.95); }),
+            200)
       << "an interval for fixed trials must fail this test";
 }
 
@@ -72,10 +73,10 @@ int found(double rate_a, double rate_b, int runs, int pairs) {
   Random random(2);
   int out = 0;
   for (int run = 0; run < runs; ++run) {
-    RatesDiffer test;
-    for (int i = 0; i < pairs && test.confidence() < 0.95; ++i)
+    SequentialRateTest test;
+    for (int i = 0; i < pairs && test.confidence_that_rates_differ() < 0.95; ++i)
       test.add_pair(happens(random, rate_a), happens(random, rate_b));
-    out += test.confidence() >= 0.95 ? 1 : 0;
+    out += test.confidence_that_rates_differ() >= 0.95 ? 1 : 0;
   }
   return out;
 }
@@ -91,13 +92,13 @@ TEST(SequentialRateTest, FindsDifferentRates) {
 }
 
 TEST(SequentialRateTest, FirstPairIsNoEvidence) {
-  RatesDiffer test;
-  EXPECT_EQ(test.confidence(), 0);
+  SequentialRateTest test;
+  EXPECT_EQ(test.confidence_that_rates_differ(), 0);
   test.add_pair(true, false);
-  EXPECT_NEAR(test.confidence(), 0, 1e-12) << "both estimates were equal";
+  EXPECT_NEAR(test.confidence_that_rates_differ(), 0, 1e-12) << "both estimates were equal";
   // Estimates 3/4 and 1/4, mean 1/2: factor (3/4 / 1/2)^2 if the same pair comes again.
   test.add_pair(true, false);
-  EXPECT_NEAR(test.confidence(), 1 - 1 / 2.25, 1e-12);
+  EXPECT_NEAR(test.confidence_that_rates_differ(), 1 - 1 / 2.25, 1e-12);
 }
 
 }  // namespace sequential_test

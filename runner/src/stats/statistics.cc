@@ -12,7 +12,7 @@
 namespace o2lab {
 namespace {
 
-constexpr double z = 1.959963984540054;  // 97.5 % quantile of the normal distribution
+constexpr double kNormalZScore95 = 1.959963984540054;  // 97.5 % quantile of the normal distribution
 
 /// Quantile of the standard normal distribution.
 double normal_quantile(double probability) {
@@ -27,16 +27,16 @@ double normal_quantile(double probability) {
 
 /// Returns the standard deviation of the Mann-Whitney U statistic for samples of m and n values. It is used
 /// for the normal approximation with large samples.
-double rank_sum_deviation(size_t m, size_t n) {
+double mann_whitney_stddev(size_t m, size_t n) {
   return std::sqrt(static_cast<double>(m * n * (m + n + 1)) / 12);
 }
 
 // The exact distribution of the Mann-Whitney U statistic is used if the product of the two sample sizes is at
 // most this value. For larger samples the normal approximation is good enough.
-constexpr size_t max_exact_product = 2500;
+constexpr size_t kMaxSampleSizeProductForExactTest = 2500;
 
 /// P(U <= u) for u from 0 to m * n / 2, where U is the Mann-Whitney statistic of m and n values.
-std::vector<double> rank_sum_below(size_t m, size_t n) {
+std::vector<double> mann_whitney_cdf(size_t m, size_t n) {
   // The number of arrangements with U = u is the coefficient of x^u in the Gaussian binomial of m + n over m,
   // the product of (1 - x^(n+i)) / (1 - x^i). Only the lower half is needed.
   const size_t half = m * n / 2;
@@ -56,11 +56,11 @@ std::vector<double> rank_sum_below(size_t m, size_t n) {
 /// Returns the largest k with P(U < k) <= `tail`, where U is the Mann-Whitney statistic for samples of m and
 /// n values. The k-th smallest and the k-th largest pairwise difference of the samples are the bounds of the
 /// confidence interval of their shift.
-size_t trimmed_count(size_t m, size_t n, double tail) {
-  if (m * n > max_exact_product)
+size_t mann_whitney_critical_value(size_t m, size_t n, double tail) {
+  if (m * n > kMaxSampleSizeProductForExactTest)
     return static_cast<size_t>(
-        std::max(0.0, static_cast<double>(m * n) / 2 + normal_quantile(tail) * rank_sum_deviation(m, n)));
-  const std::vector<double> below = rank_sum_below(m, n);
+        std::max(0.0, static_cast<double>(m * n) / 2 + normal_quantile(tail) * mann_whitney_stddev(m, n)));
+  const std::vector<double> below = mann_whitney_cdf(m, n);
   const auto k = std::find_if(below.begin(), below.end(), [&](double p) { return p > tail; });
   return k == below.end() ? m * n / 2 : static_cast<size_t>(k - below.begin());
 }
@@ -68,11 +68,11 @@ size_t trimmed_count(size_t m, size_t n, double tail) {
 /// Returns the largest k with P(W < k) <= 2.5 %, where W is the Wilcoxon signed-rank statistic of n paired
 /// differences. The exact distribution is computed by counting the subsets of the ranks 1 to n that have each
 /// sum.
-size_t trimmed_pair_count(size_t n) {
+size_t signed_rank_critical_value(size_t n) {
   if (n > 50) {
     const auto d = static_cast<double>(n);
     return static_cast<size_t>(
-        std::max(0.0, d * (d + 1) / 4 - z * std::sqrt(d * (d + 1) * (2 * d + 1) / 24)));
+        std::max(0.0, d * (d + 1) / 4 - kNormalZScore95 * std::sqrt(d * (d + 1) * (2 * d + 1) / 24)));
   }
   const size_t half = n * (n + 1) / 4;
   std::vector<double> ways(half + 1, 0.0);
@@ -90,7 +90,7 @@ size_t trimmed_pair_count(size_t n) {
 /// Returns the Walsh average at `rank` (from 0) in ascending order. The Walsh averages are the means of all
 /// pairs of values, including each value with itself. Bisects by value, because listing the means would take
 /// quadratic time and memory.
-double pair_mean_at(const std::vector<double>& sorted, size_t rank) {
+double walsh_average_at_rank(const std::vector<double>& sorted, size_t rank) {
   const auto count_up_to = [&](double limit) {
     size_t count = 0, end = sorted.size();
     for (size_t i = 0; i < end; ++i) {
@@ -109,14 +109,14 @@ double pair_mean_at(const std::vector<double>& sorted, size_t rank) {
 
 /// Returns the median of `differences`, with a confidence interval from the k-th smallest to the k-th largest
 /// difference. If k is 0, the interval is unbounded.
-Shift shift_from_differences(std::vector<double> differences, size_t k) {
-  Shift out;
+LocationShift shift_from_differences(std::vector<double> differences, size_t k) {
+  LocationShift out;
   std::sort(differences.begin(), differences.end());
   out.median = median(differences);
-  out.known = k > 0;
+  out.has_interval = k > 0;
   constexpr double infinity = std::numeric_limits<double>::infinity();
-  out.interval =
-      out.known ? Range{differences[k - 1], differences[differences.size() - k]} : Range{-infinity, infinity};
+  out.confidence_interval = out.has_interval ? Range{differences[k - 1], differences[differences.size() - k]}
+                                             : Range{-infinity, infinity};
   return out;
 }
 
@@ -139,7 +139,7 @@ double median(std::vector<double> values) {
   return quantile(std::move(values), 0.5);
 }
 
-double fisher(int64_t hits_a, int64_t trials_a, int64_t hits_b, int64_t trials_b) {
+double fisher_exact_p_value(int64_t hits_a, int64_t trials_a, int64_t hits_b, int64_t trials_b) {
   const int64_t hits = hits_a + hits_b;
   const auto log_choose = [](int64_t n, int64_t k) {
     return std::lgamma(static_cast<double>(n + 1)) - std::lgamma(static_cast<double>(k + 1)) -
@@ -157,9 +157,9 @@ double fisher(int64_t hits_a, int64_t trials_a, int64_t hits_b, int64_t trials_b
   return std::min(out, 1.0);
 }
 
-Range wilson(int64_t hits, int64_t trials, double confidence) {
+Range wilson_score_interval(int64_t hits, int64_t trials, double confidence) {
   if (trials <= 0) return {0, 1};
-  const double w = confidence == 0.95 ? z : normal_quantile((1 + confidence) / 2);
+  const double w = confidence == 0.95 ? kNormalZScore95 : normal_quantile((1 + confidence) / 2);
   const auto n = static_cast<double>(trials);
   const double p = static_cast<double>(hits) / n;
   const double middle = (p + w * w / (2 * n)) / (1 + w * w / n);
@@ -167,14 +167,15 @@ Range wilson(int64_t hits, int64_t trials, double confidence) {
   return {hits == 0 ? 0 : std::max(0.0, middle - half), hits == trials ? 1 : std::min(1.0, middle + half)};
 }
 
-Shift shift_of(const std::vector<double>& a, const std::vector<double>& b, double confidence) {
+LocationShift estimate_location_shift(const std::vector<double>& a, const std::vector<double>& b,
+                                      double confidence) {
   if (a.empty() || b.empty()) return {};
   std::vector<double> differences;
   differences.reserve(a.size() * b.size());
   for (const double x : a)
     for (const double y : b) differences.push_back(y - x);
   return shift_from_differences(std::move(differences),
-                                trimmed_count(a.size(), b.size(), (1 - confidence) / 2));
+                                mann_whitney_critical_value(a.size(), b.size(), (1 - confidence) / 2));
 }
 
 double shift_p_value(const std::vector<double>& a, const std::vector<double>& b) {
@@ -187,10 +188,10 @@ double shift_p_value(const std::vector<double>& a, const std::vector<double>& b)
     }
   const size_t against = std::min(not_above, not_below), all = a.size() * b.size();
   if (against >= all / 2) return 1;
-  if (all > max_exact_product)
+  if (all > kMaxSampleSizeProductForExactTest)
     return std::erfc((static_cast<double>(all) / 2 - static_cast<double>(against + 1)) /
-                     rank_sum_deviation(a.size(), b.size()) / std::numbers::sqrt2);
-  return std::min(1.0, 2 * rank_sum_below(a.size(), b.size())[against]);
+                     mann_whitney_stddev(a.size(), b.size()) / std::numbers::sqrt2);
+  return std::min(1.0, 2 * mann_whitney_cdf(a.size(), b.size())[against]);
 }
 
 std::vector<bool> benjamini_hochberg(const std::vector<double>& p_values, double false_discovery_rate) {
@@ -206,20 +207,22 @@ std::vector<bool> benjamini_hochberg(const std::vector<double>& p_values, double
 }
 
 size_t tolerated_outliers(size_t m, size_t n, double confidence) {
-  return m == 0 || n == 0 ? 0 : trimmed_count(m, n, (1 - confidence) / 2);
+  return m == 0 || n == 0 ? 0 : mann_whitney_critical_value(m, n, (1 - confidence) / 2);
 }
 
-Shift shift_of_pairs(const std::vector<double>& differences) {
+LocationShift estimate_paired_location_shift(const std::vector<double>& differences) {
   if (differences.empty()) return {};
   std::vector<double> sorted = differences;
   std::sort(sorted.begin(), sorted.end());
-  const size_t means = sorted.size() * (sorted.size() + 1) / 2, k = trimmed_pair_count(sorted.size());
+  const size_t means = sorted.size() * (sorted.size() + 1) / 2, k = signed_rank_critical_value(sorted.size());
   constexpr double infinity = std::numeric_limits<double>::infinity();
-  Shift out;
-  out.median = median({pair_mean_at(sorted, (means - 1) / 2), pair_mean_at(sorted, means / 2)});
-  out.known = k > 0;
-  out.interval = out.known ? Range{pair_mean_at(sorted, k - 1), pair_mean_at(sorted, means - k)}
-                           : Range{-infinity, infinity};
+  LocationShift out;
+  out.median =
+      median({walsh_average_at_rank(sorted, (means - 1) / 2), walsh_average_at_rank(sorted, means / 2)});
+  out.has_interval = k > 0;
+  out.confidence_interval =
+      out.has_interval ? Range{walsh_average_at_rank(sorted, k - 1), walsh_average_at_rank(sorted, means - k)}
+                       : Range{-infinity, infinity};
   return out;
 }
 

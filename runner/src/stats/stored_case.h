@@ -19,9 +19,9 @@ struct StoredRun {
   int64_t ended_ns = 0;
   std::string started;  ///< start time in ISO 8601, such as "2026-11-22T15:50:03.123Z"
   std::string flavour;
-  std::string version;
+  std::string kernel_version;
   std::string kernel_hash;
-  std::string accel;
+  std::string qemu_accelerator;
   std::string topology;
   std::string host;  ///< host name; empty for runs stored by older o2lab versions
   std::string command;
@@ -32,39 +32,40 @@ struct StoredRun {
 };
 
 /// A kernel report of a stored case.
-struct StoredReport {
+struct StoredKernelReport {
   int node = 0;  ///< number of the node that logged the report, counted from 1
   std::string kind;
   ReportFingerprint fingerprint;
 };
 
 /// A kernel report and the run in which it first occurred.
-struct SeenReport {
+struct FirstSeenKernelReport {
   ReportFingerprint fingerprint;
-  std::string run;
+  std::string run_id;
   std::string started;  ///< start time of the run, in ISO 8601
 };
 
 /// Result of one case in one run.
 struct StoredCase {
   int64_t id = 0;
-  std::string run;
-  std::string started;  ///< start time of the run, in ISO 8601
+  std::string run_id;
+  std::string run_start_time;  ///< start time of the run, in ISO 8601
   int64_t started_ns = 0;
   std::string kernel;   ///< kernel flavour and version, separated by a space
   std::string flavour;  ///< kernel flavour that the case ran on
   std::string kernel_hash;
   std::string topology;
-  std::string accel;
+  std::string qemu_accelerator;
   std::string name;
-  std::string folder;   ///< directory of the case, relative to the run directory
-  std::string verdict;  ///< "pass", "fail", "skip" or "error"
-  std::string failure;  ///< the FailureClass as text, such as "TIMEOUT"
+  std::string case_dir;       ///< directory of the case, relative to the run directory
+  std::string verdict;        ///< "pass", "fail", "skip" or "error"
+  std::string failure_class;  ///< the FailureClass as text, such as "TIMEOUT"
   std::string reason;
-  std::string expected;  ///< reason and link from cases/expected.toml if the case is expected to fail
+  std::string
+      expected_failure_reason;  ///< reason and link from cases/expected.toml if the case is expected to fail
   Duration duration{};
   std::vector<Interval> intervals;
-  std::vector<StoredReport> reports;
+  std::vector<StoredKernelReport> kernel_reports;
   bool failed() const { return verdict == "fail" || verdict == "error"; }
   /// True if the result says something about the kernel: it is neither a skip nor an error.
   bool has_verdict() const { return verdict == "pass" || verdict == "fail"; }

@@ -20,15 +20,15 @@ std::string text_of(pugi::xml_node element) {
   std::string text = trimmed(element.text().get(), " \t\r\n");
   // Many programs that write JUnit XML repeat the message attribute at the start of the element's text.
   if (!message.empty() && !text.starts_with(message)) text = message + (text.empty() ? "" : "\n") + text;
-  return text.substr(0, kLongestTestText);
+  return text.substr(0, kMaxTestTextBytes);
 }
 
-TestResult test_of(pugi::xml_node node) {
+TestResult parse_testcase_element(pugi::xml_node node) {
   TestResult out;
   const std::string group = node.attribute("classname").value();
-  out.name = one_line(node.attribute("name").value());
+  out.name = to_truncated_line(node.attribute("name").value());
   if (out.name.empty()) out.name = "unnamed";
-  if (!group.empty() && !out.name.starts_with(group)) out.name = one_line(group) + "." + out.name;
+  if (!group.empty() && !out.name.starts_with(group)) out.name = to_truncated_line(group) + "." + out.name;
   // A test duration above this many seconds is ignored, because it cannot be real and could overflow
   // Duration.
   constexpr double kMaxSeconds = 1e8;
@@ -52,7 +52,7 @@ TestReport read_junit(std::string_view xml, const std::string& name) {
   pugi::xml_document document;
   const pugi::xml_parse_result parsed = document.load_buffer(xml.data(), xml.size());
   if (!parsed) {
-    if (unix_text(xml).find("<testsuite") != std::string_view::npos)
+    if (normalize_user_text(xml).find("<testsuite") != std::string_view::npos)
       out.problems.push_back(
           fmt::format("{}: not complete: {} at byte {}", name, parsed.description(), parsed.offset));
     return out;
@@ -60,7 +60,7 @@ TestReport read_junit(std::string_view xml, const std::string& name) {
   const std::string_view root = document.document_element().name();
   if (root != "testsuites" && root != "testsuite") return out;
   for (const pugi::xpath_node& node : document.select_nodes("//testcase"))
-    out.tests.push_back(test_of(node.node()));
+    out.tests.push_back(parse_testcase_element(node.node()));
   if (out.tests.empty()) out.problems.push_back(name + ": a JUnit file without a test");
   make_names_unique(out.tests);
   return out;

@@ -37,9 +37,9 @@ TEST(JunitReport, ReportsUnreadableFiles) {
 }
 
 TEST(JunitReport, OtherFilesHaveNoTests) {
-  EXPECT_FALSE(read_junit("<project><testcase name=\"a\"/></project>", "pom.xml").found());
-  EXPECT_FALSE(read_junit("<project>", "broken.xml").found());
-  EXPECT_FALSE(read_junit("", "empty.xml").found());
+  EXPECT_FALSE(read_junit("<project><testcase name=\"a\"/></project>", "pom.xml").has_tests_or_problems());
+  EXPECT_FALSE(read_junit("<project>", "broken.xml").has_tests_or_problems());
+  EXPECT_FALSE(read_junit("", "empty.xml").has_tests_or_problems());
 }
 
 }  // namespace junit_report_test

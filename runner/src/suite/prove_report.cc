@@ -15,10 +15,10 @@ using Outcome = TestResult::Outcome;
 
 /// The first line of a test program, such as "t/lock.t .. ok", split into the name and the text after the
 /// dots.
-struct ProgramHeader {
+struct ProveTestHeaderLine {
   std::string name, rest;
 };
-ProgramHeader parse_program_header(std::string line) {
+ProveTestHeaderLine parse_program_header(std::string line) {
   // With `prove --timer`, the line starts with a time stamp: "[10:00:01] t/lock.t .. ok 120 ms".
   if (line.starts_with('[') && line.size() > 11 && line[9] == ']') line.erase(0, 11);
   const size_t dots = line.find(" ..");
@@ -49,7 +49,7 @@ TestResult result_of(const std::string& name, const std::vector<std::string>& li
   } else {
     for (const std::string& line : lines)
       if (!line.starts_with("ok") && !line.starts_with("1..") && !line.empty() &&
-          out.text.size() + line.size() < kLongestTestText)
+          out.text.size() + line.size() < kMaxTestTextBytes)
         out.text += (out.text.empty() ? "" : "\n") + line;
   }
   return out;
@@ -57,7 +57,7 @@ TestResult result_of(const std::string& name, const std::vector<std::string>& li
 
 }  // namespace
 
-TestReport read_prove(std::string_view output) {
+TestReport parse_perl_prove_output(std::string_view output) {
   TestReport out;
   std::string name;
   std::vector<std::string> lines;
@@ -72,7 +72,7 @@ TestReport read_prove(std::string_view output) {
     if (line.ends_with('\r')) line.pop_back();
     // `prove --timer` ends with a line that has only a time stamp, which is skipped.
     if (line.size() == 10 && line.front() == '[' && line.back() == ']') continue;
-    ProgramHeader header = parse_program_header(line);
+    ProveTestHeaderLine header = parse_program_header(line);
     if (!header.name.empty()) {
       end_program();
       is_prove = is_prove || header.name.ends_with(".t");

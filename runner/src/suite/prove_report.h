@@ -10,6 +10,6 @@ namespace o2lab {
 
 /// Each test program counts as one test. The text of a failed test includes its failed lines if `prove` ran
 /// with -f or -v. Returns an empty report if the output is not from `prove`.
-TestReport read_prove(std::string_view output);
+TestReport parse_perl_prove_output(std::string_view output);
 
 }  // namespace o2lab

@@ -11,7 +11,7 @@ using testing::ElementsAre;
 using Outcome = TestResult::Outcome;
 
 TEST(ProveReport, EachProgramIsATest) {
-  const TestReport report = read_prove(
+  const TestReport report = parse_perl_prove_output(
       "/suite/tests/link/00.t ... \n"
       "not ok 3 - tried 'link a b', expected 0, got EEXIST\n"
       "Failed 1/5 subtests \n"
@@ -44,7 +44,7 @@ TEST(ProveReport, EachProgramIsATest) {
 }
 
 TEST(ProveReport, TimerAndVerboseOutputDoNotChangeResults) {
-  const TestReport report = read_prove(
+  const TestReport report = parse_perl_prove_output(
       "[10:00:01] t/a.t .. \n1..2\nok 1\nok\nok      120 ms ( 0.00 usr  0.01 sys)\n"
       "[10:00:01] t/b.t .. \n1..2\nok 1\nnot ok 2 - b\nFailed 1/2 subtests \n[10:00:02]\n");
   ASSERT_EQ(report.tests.size(), 2U);
@@ -53,8 +53,8 @@ TEST(ProveReport, TimerAndVerboseOutputDoNotChangeResults) {
 }
 
 TEST(ProveReport, OtherOutputYieldsNoTests) {
-  EXPECT_FALSE(read_prove("copying the files .. ok\n1..1\nok 1\n").found());
-  EXPECT_FALSE(read_prove("").found());
+  EXPECT_FALSE(parse_perl_prove_output("copying the files .. ok\n1..1\nok 1\n").has_tests_or_problems());
+  EXPECT_FALSE(parse_perl_prove_output("").has_tests_or_problems());
 }
 
 }  // namespace prove_report_test

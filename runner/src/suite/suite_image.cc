@@ -16,31 +16,32 @@ namespace o2lab {
 
 namespace {
 
-bool is_below(const fs::path& path, const fs::path& dir) {
+bool is_inside_directory(const fs::path& path, const fs::path& dir) {
   return std::mismatch(dir.begin(), dir.end(), path.begin(), path.end()).first == dir.end();
 }
 
 std::string last_error_line(std::string text) {
   while (!text.empty() && text.back() == '\n') text.pop_back();
-  return one_line(text.substr(text.rfind('\n') + 1));
+  return to_truncated_line(text.substr(text.rfind('\n') + 1));
 }
 
 }  // namespace
 
-std::string refused_on_node(const fs::path& dir) {
+std::string suite_path_error(const fs::path& dir) {
   constexpr std::array kSystemDirs{"/",    "/bin", "/etc", "/lib",       "/lib64", "/root", "/run", "/sbin",
                                    "/tmp", "/usr", "/var", "/usr/local", "/home",  "/opt",  "/srv"};
   if (std::find(kSystemDirs.begin(), kSystemDirs.end(), dir) != kSystemDirs.end())
     return "this is a system directory: name a directory that contains only the suite";
   for (const char* reserved : {"/dev", "/proc", "/sys", "/usr/bin", "/usr/lib", "/usr/sbin", "/etc/ssh"})
-    if (is_below(dir, reserved))
+    if (is_inside_directory(dir, reserved))
       return "the suite would hide system files of the nodes at this path: copy it to another place";
   for (const char* volume : {"/mnt", "/mnt1", "/mnt2", "/mnt3"})
-    if (is_below(dir, volume)) return "the nodes mount their volumes at this path: copy it to another place";
+    if (is_inside_directory(dir, volume))
+      return "the nodes mount their volumes at this path: copy it to another place";
   return {};
 }
 
-fs::path suite_folder(const std::string& given) {
+fs::path suite_directory(const std::string& given) {
   std::error_code error;
   fs::path dir = fs::canonical(given, error);
   if (error) fail(ErrorKind::input, "--suite {}: {}", given, error.message());
@@ -49,16 +50,16 @@ fs::path suite_folder(const std::string& given) {
   if (error) fail(ErrorKind::input, "--suite {}: {}", given, error.message());
   if (empty)
     fail(ErrorKind::input, "--suite {}: the directory is empty: name the directory of a built suite", given);
-  if (const std::string reason = refused_on_node(dir); !reason.empty())
+  if (const std::string reason = suite_path_error(dir); !reason.empty())
     fail(ErrorKind::input, "--suite {}: {}", given, reason);
-  if (is_below(fs::weakly_canonical(cache_dir()), dir))
+  if (is_inside_directory(fs::weakly_canonical(cache_dir()), dir))
     fail(ErrorKind::input,
          "--suite {}: the directory contains the cache {}: name a directory that contains only the suite",
          given, cache_dir().native());
   return dir;
 }
 
-std::string with_suite_image(const std::string& topology) {
+std::string topology_text_with_suite_image(const std::string& topology) {
   toml::table all = toml::parse(topology);
   all.emplace<toml::table>("node").first->second.as_table()->insert_or_assign("image", "suite");
   std::ostringstream out;
@@ -67,10 +68,10 @@ std::string with_suite_image(const std::string& topology) {
 }
 
 SuiteImage::SuiteImage(const fs::path& dir, const Topology& topology, const StopFd& stop)
-    : staging_(cache_dir() / "suites"), topology_(staging_.path() / (topology.name + ".toml")) {
+    : staging_(cache_dir() / "suites"), topology_file_path_(staging_.path() / (topology.name + ".toml")) {
   const fs::path program = find_program("mkfs.erofs");
   if (program.empty()) fail(ErrorKind::environment, "mkfs.erofs is missing: apt-get install erofs-utils");
-  write_file(topology_, with_suite_image(read_text(topology.file)));
+  write_file(topology_file_path_, topology_text_with_suite_image(read_user_text_file(topology.file)));
   const fs::path image = staging_.path() / "suite.erofs", log = staging_.path() / "mkfs.log";
   Process process = Process::start(
       {.argv = {program.native(), "--quiet", "--all-root", "-x-1", image.native(), dir.native()},
@@ -82,9 +83,9 @@ SuiteImage::SuiteImage(const fs::path& dir, const Topology& topology, const Stop
     fail(free_bytes(staging_.path()) < (1ULL << 20) ? ErrorKind::environment : ErrorKind::input,
          "--suite {}: cannot pack the directory into a disk image: {}: {}", dir.native(), status.text(),
          last_error_line(read_file_or_empty(log)));
-  if (fs::file_size(image) > kSize)
-    fail(ErrorKind::input, "--suite {}: larger than {} GiB", dir.native(), kSize >> 30);
-  fs::resize_file(image, kSize);
+  if (fs::file_size(image) > kImageSizeBytes)
+    fail(ErrorKind::input, "--suite {}: larger than {} GiB", dir.native(), kImageSizeBytes >> 30);
+  fs::resize_file(image, kImageSizeBytes);
 }
 
 }  // namespace o2lab

@@ -11,32 +11,32 @@ namespace o2lab {
 
 /// Returns the canonical path of the suite's directory. Throws ErrorKind::input if the directory does not
 /// exist or is empty, or if mounting it at the same path on a node would hide files that the node needs.
-fs::path suite_folder(const std::string& given);
+fs::path suite_directory(const std::string& given);
 
 /// Returns the reason why a suite cannot be mounted at this absolute path on a node, or an empty string if it
 /// can.
-std::string refused_on_node(const fs::path& dir);
+std::string suite_path_error(const fs::path& dir);
 
 /// Returns the text of a topology file, changed so that its nodes use the guest image for suites.
-std::string with_suite_image(const std::string& topology);
+std::string topology_text_with_suite_image(const std::string& topology);
 
 /// A disk image with the content of a host directory, which all nodes attach read-only
 /// (cluster/suite_disk.h). The destructor removes the image.
 class SuiteImage {
  public:
   /// All images have this size, so that a checkpoint can be restored with any of them. The files are sparse.
-  static constexpr uint64_t kSize = 64ULL << 30;
+  static constexpr uint64_t kImageSizeBytes = 64ULL << 30;
 
   /// Packs `dir` into the image. Throws ErrorKind::input if a file cannot be read. Throws
   /// ErrorKind::environment if the image cannot be written, or if `stop` requests cancellation.
   SuiteImage(const fs::path& dir, const Topology& topology, const StopFd& stop);
   /// Returns the path of a topology file that equals the constructor's `topology`, except that the nodes
   /// attach this disk and boot the guest image for suites.
-  const fs::path& topology() const { return topology_; }
+  const fs::path& topology_file_path() const { return topology_file_path_; }
 
  private:
   const TemporaryDir staging_;
-  const fs::path topology_;
+  const fs::path topology_file_path_;
 };
 
 }  // namespace o2lab

@@ -21,7 +21,7 @@ class SuiteReport : public testing::Test {
     write_file(path, text);
   }
   TestReport read() const {
-    return read_suite({dir_.path() / "output", dir_.path() / "written", dir_.path() / "before"});
+    return read_suite_results({dir_.path() / "output", dir_.path() / "written", dir_.path() / "before"});
   }
   const TemporaryDir dir_{testing::TempDir()};
 };
@@ -47,7 +47,7 @@ TEST_F(SuiteReport, JunitFilesComeBeforeTap) {
 
 TEST_F(SuiteReport, OutputAloneHasNoTests) {
   write("output", "all is well\n");
-  EXPECT_FALSE(read().found());
+  EXPECT_FALSE(read().has_tests_or_problems());
 }
 
 }  // namespace suite_report_test

@@ -15,7 +15,7 @@ namespace o2lab {
 
 namespace {
 
-bool starts_word(std::string_view text, std::string_view word) {
+bool starts_with_whole_word(std::string_view text, std::string_view word) {
   return text.starts_with(word) && (text.size() == word.size() || text[word.size()] == ' ');
 }
 
@@ -52,7 +52,7 @@ Directive take_directive(std::string_view& text) {
 }
 
 /// One nesting level of the output: the top level, or an indented subtest.
-struct Level {
+struct SubtestNestingLevel {
   size_t indent = 0;
   std::string name;  ///< name of the subtest, from its line "# Subtest: NAME"
   std::optional<long> plan;
@@ -79,9 +79,9 @@ class TapReader {
       enter(indent);
     } else if (text.starts_with("1..")) {
       plan(indent, text.substr(3));
-    } else if (starts_word(text, "ok")) {
+    } else if (starts_with_whole_word(text, "ok")) {
       test(indent, true, text.substr(2));
-    } else if (starts_word(text, "not ok")) {
+    } else if (starts_with_whole_word(text, "not ok")) {
       test(indent, false, text.substr(6));
     } else if (text.starts_with("# Subtest: ")) {
       // A "# Subtest:" line may have the indentation of the subtest or that of its parent test.
@@ -90,7 +90,8 @@ class TapReader {
       add_diagnostic(text.substr(1));
     } else if (text.starts_with("Bail out!")) {
       const std::string reason = trimmed(text.substr(9));
-      out_.problems.push_back("the suite has bailed out" + (reason.empty() ? "" : ": " + one_line(reason)));
+      out_.problems.push_back("the suite has bailed out" +
+                              (reason.empty() ? "" : ": " + to_truncated_line(reason)));
       is_tap_ = true;
     }
   }
@@ -98,7 +99,7 @@ class TapReader {
   TestReport finish() {
     while (!levels_.empty()) {
       // The output ended before the result line of this subtest.
-      if (const Level& level = levels_.back(); !level.name.empty())
+      if (const SubtestNestingLevel& level = levels_.back(); !level.name.empty())
         for (size_t i = level.first; i < out_.tests.size(); ++i)
           out_.tests[i].name = level.name + "/" + out_.tests[i].name;
       leave();
@@ -111,7 +112,7 @@ class TapReader {
   }
 
  private:
-  Level& enter(size_t indent) {
+  SubtestNestingLevel& enter(size_t indent) {
     while (!levels_.empty() && levels_.back().indent > indent) leave();
     if (levels_.empty() || levels_.back().indent < indent) {
       levels_.push_back({indent, std::exchange(subtest_, {}), {}, 0, out_.tests.size()});
@@ -120,7 +121,7 @@ class TapReader {
   }
 
   void leave() {
-    const Level level = std::move(levels_.back());
+    const SubtestNestingLevel level = std::move(levels_.back());
     levels_.pop_back();
     if (level.plan && *level.plan != level.seen)
       out_.problems.push_back(fmt::format("{}{} tests were planned, {} have a result",
@@ -134,7 +135,7 @@ class TapReader {
     const Directive directive = take_directive(rest);
     const std::optional<long> tests = take_number(rest);
     if (!tests || !trimmed(rest).empty()) return;
-    Level& level = enter(indent);
+    SubtestNestingLevel& level = enter(indent);
     level.plan = tests;
     is_tap_ = true;
     if (*tests != 0) return;
@@ -150,21 +151,21 @@ class TapReader {
     if (!number && !is_tap_) return;
     is_tap_ = true;
     closed_subtest_start_ = out_.tests.size();
-    Level& level = enter(indent);
+    SubtestNestingLevel& level = enter(indent);
     const size_t children =
         closed_subtest_start_;  // index of the first test of the subtest that this line summarises
     ++level.seen;
     TestResult result;
     const Directive directive = take_directive(text);
-    result.name = one_line(trimmed(text, " -\t"));
+    result.name = to_truncated_line(trimmed(text, " -\t"));
     // The kernel's selftests put the test's name after the directive, as in "ok 3 # XFAIL name".
-    if (result.name.empty() && directive.word == "TODO") result.name = one_line(directive.reason);
+    if (result.name.empty() && directive.word == "TODO") result.name = to_truncated_line(directive.reason);
     if (result.name.empty()) result.name = fmt::format("test {}", number.value_or(level.seen));
     result.text = directive.word == "TODO" ? "" : directive.reason;
     if (!ok) result.outcome = TestResult::Outcome::fail;
     if (directive.word == "SKIP") result.outcome = TestResult::Outcome::skip;
     if (directive.word == "TODO" && !ok)
-      result.known = directive.reason.empty() ? "marked as TODO" : directive.reason;
+      result.known_failure_reason = directive.reason.empty() ? "marked as TODO" : directive.reason;
     if (!ok && ktap_ && !pending_diagnostics_.empty())
       result.text += (result.text.empty() ? "" : "\n") + pending_diagnostics_;
     pending_diagnostics_.clear();
@@ -179,7 +180,8 @@ class TapReader {
     for (size_t i = children; i < out_.tests.size(); ++i) {
       TestResult& child = out_.tests[i];
       child.name = result.name + "/" + child.name;
-      if (!result.known.empty() && child.outcome == TestResult::Outcome::fail) child.known = result.known;
+      if (!result.known_failure_reason.empty() && child.outcome == TestResult::Outcome::fail)
+        child.known_failure_reason = result.known_failure_reason;
       failed = failed || child.outcome == TestResult::Outcome::fail;
     }
     diagnostics_follow_test_ = false;
@@ -191,14 +193,14 @@ class TapReader {
   /// Stores a diagnostic line. In TAP it belongs to the previous test, in KTAP to the next one.
   void add_diagnostic(std::string_view text) {
     std::string& to = diagnostics_follow_test_ ? out_.tests.back().text : pending_diagnostics_;
-    if ((!diagnostics_follow_test_ && !ktap_) || to.size() >= kLongestTestText) return;
+    if ((!diagnostics_follow_test_ && !ktap_) || to.size() >= kMaxTestTextBytes) return;
     if (text.starts_with(' ')) text.remove_prefix(1);
     if (!to.empty()) to += '\n';
-    to += text.substr(0, kLongestTestText - std::min(to.size(), kLongestTestText));
+    to += text.substr(0, kMaxTestTextBytes - std::min(to.size(), kMaxTestTextBytes));
   }
 
   TestReport out_;
-  std::vector<Level> levels_;
+  std::vector<SubtestNestingLevel> levels_;
   std::string subtest_, pending_diagnostics_;
   size_t closed_subtest_start_ = 0;  ///< index of the first test of the most recently closed subtest
   bool is_tap_ = false, ktap_ = false, in_yaml_ = false, diagnostics_follow_test_ = false,

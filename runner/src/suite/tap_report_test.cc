@@ -17,8 +17,8 @@ std::vector<std::string> tests(std::string_view output) {
   std::vector<std::string> out;
   for (const TestResult& one : read_tap(output).tests)
     out.push_back(fmt::format("{} {}{}{}{}", name_of(one.outcome), one.name,
-                              one.known.empty() ? "" : " (" + one.known + ")", one.text.empty() ? "" : ": ",
-                              one.text));
+                              one.known_failure_reason.empty() ? "" : " (" + one.known_failure_reason + ")",
+                              one.text.empty() ? "" : ": ", one.text));
   return out;
 }
 
@@ -76,9 +76,9 @@ TEST(TapReport, ReportsMissingResults) {
 }
 
 TEST(TapReport, OtherOutputIsNotTap) {
-  EXPECT_FALSE(read_tap("copying\nok then\nnot ok at all\n1..a\n").found());
-  EXPECT_FALSE(read_tap("").found());
-  EXPECT_FALSE(read_tap("1..0\n").found()) << "nothing was planned";
+  EXPECT_FALSE(read_tap("copying\nok then\nnot ok at all\n1..a\n").has_tests_or_problems());
+  EXPECT_FALSE(read_tap("").has_tests_or_problems());
+  EXPECT_FALSE(read_tap("1..0\n").has_tests_or_problems()) << "nothing was planned";
   EXPECT_THAT(tests("1..0 # SKIP no MPI\n"), ElementsAre("skip all: no MPI"));
 }
 
@@ -88,7 +88,7 @@ TEST(TapReport, HugeOutputKeepsAllTestsAndShortTexts) {
   output.insert(output.find("ok 6"), std::string(3, '#') + std::string(1 << 20, 'x') + "\n# more\n");
   const TestReport report = read_tap(output);
   EXPECT_EQ(report.tests.size(), 20000U);
-  EXPECT_LE(report.tests[4].text.size(), kLongestTestText + 1);
+  EXPECT_LE(report.tests[4].text.size(), kMaxTestTextBytes + 1);
   EXPECT_THAT(report.problems, IsEmpty());
 }
 

@@ -17,7 +17,7 @@ namespace {
 using Outcome = TestResult::Outcome;
 constexpr const char* kTestsFile = "tests.json";
 
-CaseResult as_case(const nlohmann::json& test, const CaseResult& parent) {
+CaseResult test_json_to_case_result(const nlohmann::json& test, const CaseResult& parent) {
   CaseResult out;
   out.suite = parent.suite;
   out.name = parent.name + "/" + test.at("name").get<std::string>();
@@ -64,9 +64,9 @@ void make_names_unique(std::vector<TestResult>& tests) {
     if (const int count = ++occurrences[one.name]; count > 1) one.name += fmt::format(" ({})", count);
 }
 
-void judge_test(TestResult& test, const std::string& suite, const std::string& case_name,
-                const std::function<void(CaseResult&)>& judge) {
-  if (test.outcome == Outcome::skip || !test.known.empty()) return;
+void apply_expected_failures_to_test(TestResult& test, const std::string& suite, const std::string& case_name,
+                                     const std::function<void(CaseResult&)>& judge) {
+  if (test.outcome == Outcome::skip || !test.known_failure_reason.empty()) return;
   CaseResult as_case;
   as_case.suite = suite;
   as_case.name = case_name + "/" + test.name;
@@ -75,34 +75,36 @@ void judge_test(TestResult& test, const std::string& suite, const std::string& c
   for (Finding& one : as_case.messages) one.kind = FindingKind::check;
   const size_t messages = as_case.messages.size();
   judge(as_case);
-  if (as_case.failed_as_expected()) test.known = as_case.expected;
+  if (as_case.failed_as_expected()) test.known_failure_reason = as_case.expected;
   if (as_case.verdict == Verdict::fail) test.outcome = Outcome::fail;
   if (as_case.messages.size() > messages)
     test.text = as_case.messages.front().text + (test.text.empty() ? "" : "\n" + test.text);
 }
 
-void write_tests(const std::vector<TestResult>& tests, const fs::path& case_dir) {
+void write_tests_json(const std::vector<TestResult>& tests, const fs::path& case_dir) {
   nlohmann::json out = nlohmann::json::array();
   for (const TestResult& one : tests) {
     out.push_back({{"name", one.name}, {"result", name_of(one.outcome)}});
     if (!one.text.empty()) out.back()["text"] = one.text;
-    if (!one.known.empty()) out.back()["known"] = one.known;
+    if (!one.known_failure_reason.empty()) out.back()["known"] = one.known_failure_reason;
     if (one.took != Duration::zero()) out.back()["took_ns"] = one.took.count();
   }
   write_file(case_dir / kTestsFile, json_text(out, 1) + "\n");
 }
 
-RunResult with_tests(const RunResult& run, const fs::path& run_dir) {
-  if (std::any_of(run.cases.begin(), run.cases.end(), is_test)) return run;
+RunResult with_suite_tests_as_cases(const RunResult& run, const fs::path& run_dir) {
+  if (std::any_of(run.cases.begin(), run.cases.end(), is_external_suite_test)) return run;
   RunResult out = run;
   out.cases.clear();
   for (const CaseResult& one : run.cases) {
     out.cases.push_back(one);
-    const std::string text =
-        one.suite == kSuiteOfUser ? read_file_or_empty(run_dir / one.folder() / kTestsFile) : std::string();
+    const std::string text = one.suite == kExternalSuiteName
+                                 ? read_file_or_empty(run_dir / one.folder() / kTestsFile)
+                                 : std::string();
     if (text.empty()) continue;
     try {
-      for (const nlohmann::json& test : nlohmann::json::parse(text)) out.cases.push_back(as_case(test, one));
+      for (const nlohmann::json& test : nlohmann::json::parse(text))
+        out.cases.push_back(test_json_to_case_result(test, one));
     } catch (const nlohmann::json::exception& error) {
       fail(ErrorKind::infra, "{}: {}", (run_dir / one.folder() / kTestsFile).native(), error.what());
     }

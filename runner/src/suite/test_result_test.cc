@@ -15,23 +15,23 @@ TEST(TestResult, EachTestBecomesASeparateResult) {
   RunResult run;
   run.cases.resize(2);
   CaseResult& suite = run.cases[0];
-  suite.suite = kSuiteOfUser;
+  suite.suite = kExternalSuiteName;
   suite.name = "Demo";
   suite.flavour = "stock";
   suite.dir = "cases/Suite.Demo.2";
   suite.started = TimePoint(10s);
-  EXPECT_EQ(with_tests(run, dir.path()), run) << "it has no tests";
+  EXPECT_EQ(with_suite_tests_as_cases(run, dir.path()), run) << "it has no tests";
   fs::create_directories(dir.path() / suite.dir);
-  write_tests({{"a", Outcome::pass, "", "", 2s},
-               {"b/c", Outcome::fail, "stale \xFF", "", {}},
-               {"d", Outcome::fail, "", "not yet", {}},
-               {"e", Outcome::skip, "no MPI", "", {}}},
-              dir.path() / suite.dir);
-  const RunResult all = with_tests(run, dir.path());
+  write_tests_json({{"a", Outcome::pass, "", "", 2s},
+                    {"b/c", Outcome::fail, "stale \xFF", "", {}},
+                    {"d", Outcome::fail, "", "not yet", {}},
+                    {"e", Outcome::skip, "no MPI", "", {}}},
+                   dir.path() / suite.dir);
+  const RunResult all = with_suite_tests_as_cases(run, dir.path());
   ASSERT_EQ(all.cases.size(), 6U);
   EXPECT_EQ(all.cases[0], suite);
-  EXPECT_FALSE(is_test(all.cases[0]));
-  EXPECT_TRUE(is_test(all.cases[1]));
+  EXPECT_FALSE(is_external_suite_test(all.cases[0]));
+  EXPECT_TRUE(is_external_suite_test(all.cases[1]));
   EXPECT_EQ(all.cases[1].full_name(), "Suite.Demo/a");
   EXPECT_EQ(all.cases[1].duration(), 2s);
   EXPECT_EQ(all.cases[1].flavour, "stock");
@@ -39,7 +39,7 @@ TEST(TestResult, EachTestBecomesASeparateResult) {
   EXPECT_EQ(all.cases[2].folder(), suite.dir);
   EXPECT_TRUE(all.cases[3].failed_as_expected());
   EXPECT_EQ(all.cases[4].reason(), "no MPI");
-  EXPECT_EQ(with_tests(all, dir.path()), all) << "a stored run has them already";
+  EXPECT_EQ(with_suite_tests_as_cases(all, dir.path()), all) << "a stored run has them already";
 }
 
 }  // namespace test_result_test

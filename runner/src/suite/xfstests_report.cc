@@ -14,10 +14,10 @@ namespace o2lab {
 namespace {
 
 using Outcome = TestResult::Outcome;
-constexpr const char* kNotEnded = "it had not ended when xfstests was interrupted";
+constexpr const char* kInterruptedTestMessage = "it had not ended when xfstests was interrupted";
 
 /// Returns the test name at the start of a line, such as "generic/013", or an empty string if there is none.
-std::string test_at_start(const std::string& line) {
+std::string leading_test_name(const std::string& line) {
   const size_t slash = line.find('/');
   const size_t end = std::min(line.find_first_of(" \t"), line.size());
   if (slash == 0 || slash == std::string::npos || slash + 1 >= end) return {};
@@ -39,7 +39,7 @@ std::vector<std::string> lines_without_cr(std::string_view text) {
 
 /// The output of xfstests' `check` script for one test: the rest of the line after the test's name, and the
 /// lines up to the next test.
-struct PrintedTest {
+struct XfstestOutput {
   std::string section, name, text;
   /// true if `check` printed the final summary of the config section that ran this test
   bool has_summary = false;
@@ -48,13 +48,13 @@ struct PrintedTest {
   TestResult result() const {
     constexpr std::string_view kNotRun = "[not run]";
     const std::string message = trimmed(text, " \t\n");
-    TestResult out{name, Outcome::fail, message.substr(0, kLongestTestText), "", {}};
+    TestResult out{name, Outcome::fail, message.substr(0, kMaxTestTextBytes), "", {}};
     if (const size_t at = text.find(kNotRun); at != std::string::npos) {
       out.outcome = Outcome::skip;
       out.text = trimmed(text.substr(at + kNotRun.size()), " \t\n");
       if (out.text.starts_with(name + " -- ")) out.text.erase(0, name.size() + 4);  // check -T
     } else if (message.empty() || message.ends_with(" ...")) {
-      out.text = kNotEnded;
+      out.text = kInterruptedTestMessage;
     } else if (message.find('\n') == std::string::npos && message.ends_with('s') && message.size() > 1 &&
                std::isdigit(static_cast<unsigned char>(message[message.size() - 2])) != 0) {
       out.outcome = Outcome::pass;  // "generic/001 4s ...  3s"
@@ -66,35 +66,35 @@ struct PrintedTest {
 
 /// Returns the offset in `line` at which the final summary of xfstests' `check` begins, or npos. If `check`
 /// is interrupted by a signal, the summary follows the name of the running test on the same line.
-size_t summary_in(const std::string& line, bool starts_with_test) {
+size_t find_summary_offset(const std::string& line, bool starts_with_test) {
   size_t out = std::string::npos;
   for (const char* begin : {"Ran: ", "Interrupted!", "Not run: ", "Failures: ", "Passed all ", "SECTION  "})
     if (const size_t at = line.find(begin); starts_with_test || at == 0) out = std::min(out, at);
   return out;
 }
 
-std::vector<PrintedTest> printed_tests(std::string_view output) {
-  std::vector<PrintedTest> out;
+std::vector<XfstestOutput> split_output_by_test(std::string_view output) {
+  std::vector<XfstestOutput> out;
   std::string section;
   bool inside = false;
   for (const std::string& line : lines_without_cr(output)) {
-    const std::string name = test_at_start(line);
-    const size_t summary = summary_in(line, !name.empty());
+    const std::string name = leading_test_name(line);
+    const size_t summary = find_summary_offset(line, !name.empty());
     if (line.starts_with("SECTION  ")) section = split_words(line).back();
     // `check -L` reruns a failed test and then prints an "aggregate results" line, which does not start a new
     // test.
     const bool begins = !name.empty() && !contains(line, " aggregate results across ");
     if (begins) out.push_back({section, name, "", false, false});
-    if ((inside = inside || begins) && out.back().text.size() < kLongestTestText)
+    if ((inside = inside || begins) && out.back().text.size() < kMaxTestTextBytes)
       out.back().text += line.substr(0, summary).substr(begins ? name.size() : 0) + "\n";
     if (summary == std::string::npos) continue;
     inside = false;
-    for (PrintedTest& one : out) one.has_summary = true;
+    for (XfstestOutput& one : out) one.has_summary = true;
   }
   // Drop the tests that the user has excluded.
-  std::erase_if(out, [](const PrintedTest& one) { return contains(one.text, "[expunged]"); });
+  std::erase_if(out, [](const XfstestOutput& one) { return contains(one.text, "[expunged]"); });
   // With the option -n (dry run), `check` lists the tests but runs none of them.
-  if (output.ends_with('\n') && std::all_of(out.begin(), out.end(), [](const PrintedTest& one) {
+  if (output.ends_with('\n') && std::all_of(out.begin(), out.end(), [](const XfstestOutput& one) {
         return !one.has_summary && trimmed(one.text, " \t\n").empty();
       }))
     out.clear();
@@ -122,7 +122,7 @@ std::vector<Summary> summaries_of(std::string_view log) {
   return out;
 }
 
-std::map<std::string, Duration> durations(std::string_view times) {
+std::map<std::string, Duration> parse_test_durations(std::string_view times) {
   std::map<std::string, Duration> out;
   std::istringstream in{std::string(times)};
   std::string name;
@@ -132,7 +132,7 @@ std::map<std::string, Duration> durations(std::string_view times) {
 
 class XfstestsReader {
  public:
-  explicit XfstestsReader(std::string_view output) : printed_(printed_tests(output)) {}
+  explicit XfstestsReader(std::string_view output) : printed_(split_output_by_test(output)) {}
 
   void add(const Summary& summary, const std::string& section, const std::map<std::string, Duration>& took) {
     bool all_ended = true;
@@ -140,8 +140,8 @@ class XfstestsReader {
       const auto is_in = [&](const std::vector<std::string>& names) {
         return std::find(names.begin(), names.end(), name) != names.end();
       };
-      PrintedTest* printed_test = nullptr;
-      for (PrintedTest& one : printed_)
+      XfstestOutput* printed_test = nullptr;
+      for (XfstestOutput& one : printed_)
         if (printed_test == nullptr && !one.used && one.name == name &&
             (section.empty() || one.section == section))
           printed_test = &one;
@@ -159,7 +159,7 @@ class XfstestsReader {
       if (summary.interrupted && &name == &summary.ran.back() && test.outcome == Outcome::pass && !passed) {
         all_ended = false;
         test.outcome = Outcome::fail;
-        test.text = kNotEnded;
+        test.text = kInterruptedTestMessage;
       }
       if (test.outcome == Outcome::pass) {
         test.text.clear();
@@ -173,7 +173,7 @@ class XfstestsReader {
 
   TestReport finish() {
     const bool from_output = out_.tests.empty();
-    for (const PrintedTest& one : printed_)
+    for (const XfstestOutput& one : printed_)
       if (from_output || (!one.has_summary && !one.used)) add_test(one.result(), one.section);
     if (out_.tests.empty() && out_.problems.empty()) out_.problems.emplace_back("xfstests has run no test");
     make_names_unique(out_.tests);
@@ -186,7 +186,7 @@ class XfstestsReader {
     out_.tests.push_back(std::move(test));
   }
 
-  std::vector<PrintedTest> printed_;
+  std::vector<XfstestOutput> printed_;
   TestReport out_;
 };
 
@@ -200,7 +200,7 @@ TestReport read_xfstests(const std::vector<XfstestsFolder>& folders, std::string
   // of the subdirectory that has a copy of that summary.
   XfstestsReader reader(output);
   for (size_t i = 0; i < folders.size(); ++i) {
-    const std::map<std::string, Duration> took = durations(folders[i].times);
+    const std::map<std::string, Duration> took = parse_test_durations(folders[i].check_time_content);
     for (const Summary& summary : logs[i]) {
       const auto is_in = [&](size_t k) {
         return std::any_of(logs[k].begin(), logs[k].end(),

@@ -15,8 +15,8 @@ namespace o2lab {
 /// top-level results directory, and to the section's subdirectory.
 struct XfstestsFolder {
   fs::path dir;
-  std::string log;    ///< the text that this run appended to check.log
-  std::string times;  ///< the content of check.time
+  std::string log;                 ///< the text that this run appended to check.log
+  std::string check_time_content;  ///< the content of check.time
 };
 
 /// Reads the results of a run of `check`. `folders` is empty if the run was stopped before its first summary.

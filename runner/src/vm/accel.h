@@ -33,14 +33,14 @@ struct KvmProbe {
 /// not usable.
 KvmProbe probe_kvm(const fs::path& device = "/dev/kvm", Duration limit = 300ms);
 /// Decides whether KVM is fast enough, given the CPU time that the probe's test loop has used.
-KvmProbe judge_loop_time(Duration cpu_time);
-// ALIAS inline constexpr auto& judge_loop_time = probe_result_for_loop_time;  ///< earlier name
+KvmProbe probe_result_for_loop_time(Duration cpu_time);
+inline constexpr auto& judge_loop_time = probe_result_for_loop_time;  ///< earlier name
 /// Returns advice for a user who has no permission to open `device`, which has this mode and group.
-std::string remedy_for_closed(const fs::path& device, mode_t mode, gid_t owner);
+std::string permission_remedy(const fs::path& device, mode_t mode, gid_t owner);
 /// Calls `probe` with `limit`, and again with twice the limit if it timed out.
-KvmProbe probe_patiently(const std::function<KvmProbe(Duration limit)>& probe, Duration limit);
-// ALIAS inline constexpr auto& remedy_for_closed = permission_remedy;  ///< name in earlier releases
-// ALIAS inline constexpr auto& probe_patiently = probe_with_retry;  ///< name in earlier releases
+KvmProbe probe_with_retry(const std::function<KvmProbe(Duration limit)>& probe, Duration limit);
+inline constexpr auto& remedy_for_closed = permission_remedy;  ///< name in earlier releases
+inline constexpr auto& probe_patiently = probe_with_retry;     ///< name in earlier releases
 
 struct ResolvedAccel {
   Accel accel = Accel::tcg;

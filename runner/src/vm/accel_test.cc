@@ -34,16 +34,16 @@ TEST(Accel, ProbeIsRetriedAfterATimeout) {
     limits.push_back(limit);
     return limits.size() == 1 ? KvmProbe{false, "slow", true} : KvmProbe{true, "fast"};
   };
-  EXPECT_TRUE(probe_patiently(slow_at_first, 300ms).usable);
+  EXPECT_TRUE(probe_with_retry(slow_at_first, 300ms).usable);
   EXPECT_THAT(limits, testing::ElementsAre(300ms, 600ms));
   int probes = 0;
-  EXPECT_FALSE(probe_patiently([&](Duration) { return ++probes, KvmProbe{false, "none"}; }, 300ms).usable);
+  EXPECT_FALSE(probe_with_retry([&](Duration) { return ++probes, KvmProbe{false, "none"}; }, 300ms).usable);
   EXPECT_EQ(probes, 1) << "a missing device is not probed again";
 }
 
 TEST(Accel, AKvmThatInterpretsIsNotUsableEvenIfItsLoopEndsInTime) {
-  EXPECT_TRUE(judge_loop_time(2ms).usable);
-  EXPECT_FALSE(judge_loop_time(550ms).usable);
+  EXPECT_TRUE(probe_result_for_loop_time(2ms).usable);
+  EXPECT_FALSE(probe_result_for_loop_time(550ms).usable);
 }
 
 TEST(Accel, EachFailureHasItsOwnMessage) {
@@ -53,10 +53,10 @@ TEST(Accel, EachFailureHasItsOwnMessage) {
 
 TEST(Accel, JoiningTheGroupIsAdvisedOnlyWhereItHelps) {
   constexpr gid_t kForeign = 54321;
-  EXPECT_THAT(remedy_for_closed("/dev/kvm", 0660, kForeign), HasSubstr("adduser $USER 54321"));
-  EXPECT_THAT(remedy_for_closed("/dev/kvm", 0600, kForeign), HasSubstr("mode 600"));
-  EXPECT_THAT(remedy_for_closed("/dev/kvm", 0600, kForeign), HasSubstr("chmod 660 /dev/kvm"));
-  EXPECT_THAT(remedy_for_closed("/dev/kvm", 0660, 0), HasSubstr("chgrp kvm"))
+  EXPECT_THAT(permission_remedy("/dev/kvm", 0660, kForeign), HasSubstr("adduser $USER 54321"));
+  EXPECT_THAT(permission_remedy("/dev/kvm", 0600, kForeign), HasSubstr("mode 600"));
+  EXPECT_THAT(permission_remedy("/dev/kvm", 0600, kForeign), HasSubstr("chmod 660 /dev/kvm"));
+  EXPECT_THAT(permission_remedy("/dev/kvm", 0660, 0), HasSubstr("chgrp kvm"))
       << "never advise joining the group root";
 }
 

@@ -15,7 +15,7 @@ namespace o2lab {
 struct QemuUser {
   /// names of libvirt's security drivers, such as dac or apparmor; if empty, the domain gets no security
   /// label
-  std::vector<std::string> models;
+  std::vector<std::string> security_models;
   uid_t user = 0;
   gid_t group = 0;
 };

@@ -74,7 +74,7 @@ class FakeHypervisor::FakeDomain : public Domain {
     }
     if (drain) drain(name_);
   }
-  bool stands_still() override {
+  bool is_paused() override {
     const std::lock_guard lock(state_->mutex);
     return state_->still.count(name_) > 0;
   }

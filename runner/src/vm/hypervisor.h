@@ -61,8 +61,8 @@ class Domain {
   /// Stops all vCPUs; the host side of the devices (disk paths, sockets) stays.
   virtual void suspend() = 0;
   /// Whether the vCPUs have stopped. suspend() may return later, as it also waits for pending disk requests.
-  virtual bool stands_still() = 0;
-  // ALIAS bool stands_still() { return is_paused(); }  ///< name in earlier releases
+  virtual bool is_paused() = 0;
+  bool stands_still() { return is_paused(); }  ///< name in earlier releases
   virtual void resume() = 0;
   /// Sends an NMI to every vCPU. With unknown_nmi_panic on its command line, the guest panics.
   virtual void inject_nmi() = 0;

@@ -33,7 +33,7 @@ LibvirtEventLoop::~LibvirtEventLoop() {
   if (timer < 0) thread_.detach();
 }
 
-void quiet_libvirt(const fs::path& log_file) {
+void redirect_libvirt_messages(const fs::path& log_file) {
   virSetErrorFunc(nullptr, [](void*, virErrorPtr) {});
   ::setenv("LIBVIRT_LOG_OUTPUTS", fmt::format("3:file:{}", log_file.native()).c_str(), 0);
 }
@@ -56,7 +56,7 @@ std::string qemu_conf_for_root() {
 
 }  // namespace
 
-void prepare_embed_root(const fs::path& root, const fs::path& shared_cache) {
+void prepare_embedded_driver_root(const fs::path& root, const fs::path& shared_cache) {
   std::error_code error;
   fs::create_directories(shared_cache, error);
   if (!error) fs::create_directories(root / "etc", error);
@@ -70,7 +70,7 @@ void prepare_embed_root(const fs::path& root, const fs::path& shared_cache) {
   write_file(root / "etc/qemu.conf", conf);
 }
 
-std::string embed_uri(const fs::path& root) {
+std::string embedded_driver_uri(const fs::path& root) {
   std::string uri = "qemu:///embed?root=";
   for (const char c : root.native()) {
     if (std::isalnum(static_cast<unsigned char>(c)) != 0 ||
@@ -109,7 +109,7 @@ bool is_host_resource_errno(int number) {
 }
 
 /// Returns whether the domain has ended. The check overwrites this thread's last libvirt error.
-bool is_gone(virDomainPtr domain) {
+bool domain_has_ended(virDomainPtr domain) {
   const int active = virDomainIsActive(domain);
   const virErrorPtr error = virGetLastError();
   return active == 0 || (active < 0 && error != nullptr && error->code == VIR_ERR_NO_DOMAIN);
@@ -124,7 +124,8 @@ QemuUser qemu_user(virConnectPtr connection) {
   pugi::xml_document capabilities;
   capabilities.load_string(text.get());
   for (const auto& found : capabilities.select_nodes("/capabilities/host/secmodel/model"))
-    if (const std::string model = found.node().text().get(); model != "none") out.models.push_back(model);
+    if (const std::string model = found.node().text().get(); model != "none")
+      out.security_models.push_back(model);
   return out;
 }
 
@@ -161,8 +162,9 @@ void fail_libvirt(const std::string& who, const std::string& what, virDomainPtr 
     if (c == '\n') c = ' ';
   while (!message.empty() && message.back() == ' ') message.pop_back();
   // When a domain ends during a call, libvirt reports one of many errors, mostly without a specific code.
-  const ErrorKind kind = domain != nullptr && is_gone(domain) ? ErrorKind::node_gone
-                                                              : kind_of_libvirt_error(code, number, message);
+  const ErrorKind kind = domain != nullptr && domain_has_ended(domain)
+                             ? ErrorKind::node_gone
+                             : kind_of_libvirt_error(code, number, message);
   fail(kind, "{}: cannot {}: {}", who, what, message);
 }
 

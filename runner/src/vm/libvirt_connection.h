@@ -40,14 +40,14 @@ using DomainHandle = std::unique_ptr<virDomain, FreeDomain>;
 /// Keeps libvirt's own messages off the terminal: errors reach callers as Error, the rest goes to `log_file`
 /// (unless LIBVIRT_LOG_OUTPUTS is set). Call it before any other libvirt function and before starting
 /// threads, as it sets an environment variable.
-void quiet_libvirt(const fs::path& log_file);
+void redirect_libvirt_messages(const fs::path& log_file);
 
 /// Prepares a new root directory for the embedded driver (libvirt.org/drvqemu.html, "embedded"): its
 /// qemu.conf, and `cache` as a link to `shared_cache`, so that QEMU's capabilities are queried once per host,
 /// not once per run. Throws ErrorKind::environment when libvirt would refuse to start there.
-void prepare_embed_root(const fs::path& root, const fs::path& shared_cache);
+void prepare_embedded_driver_root(const fs::path& root, const fs::path& shared_cache);
 /// The URI qemu:///embed?root=… with the path escaped.
-std::string embed_uri(const fs::path& root);
+std::string embedded_driver_uri(const fs::path& root);
 
 /// Connects to libvirt at `uri`. Throws ErrorKind::environment with libvirt's message on failure.
 ConnectionHandle open_connection(const std::string& uri);

@@ -25,8 +25,8 @@ Reason reason_of_stop(int detail) {
   }
 }
 
-void send(void* opaque, virDomainPtr domain, What what, Reason reason = Reason::none,
-          std::string detail = {}) {
+void deliver_domain_event(void* opaque, virDomainPtr domain, What what, Reason reason = Reason::none,
+                          std::string detail = {}) {
   const TimePoint now = Clock::now();
   const char* name = virDomainGetName(domain);
   static_cast<LibvirtEvents*>(opaque)->deliver(
@@ -36,22 +36,22 @@ void send(void* opaque, virDomainPtr domain, What what, Reason reason = Reason::
 int on_lifecycle(virConnectPtr, virDomainPtr domain, int event, int detail, void* opaque) {
   switch (event) {
     case VIR_DOMAIN_EVENT_STARTED:
-      send(opaque, domain, What::started);
+      deliver_domain_event(opaque, domain, What::started);
       break;
     case VIR_DOMAIN_EVENT_SUSPENDED:
-      send(opaque, domain, What::suspended);
+      deliver_domain_event(opaque, domain, What::suspended);
       break;
     case VIR_DOMAIN_EVENT_RESUMED:
-      send(opaque, domain, What::resumed);
+      deliver_domain_event(opaque, domain, What::resumed);
       break;
     case VIR_DOMAIN_EVENT_SHUTDOWN:
-      send(opaque, domain, What::shutdown);
+      deliver_domain_event(opaque, domain, What::shutdown);
       break;
     case VIR_DOMAIN_EVENT_STOPPED:
-      send(opaque, domain, What::stopped, reason_of_stop(detail));
+      deliver_domain_event(opaque, domain, What::stopped, reason_of_stop(detail));
       break;
     case VIR_DOMAIN_EVENT_CRASHED:
-      send(opaque, domain, What::panicked);
+      deliver_domain_event(opaque, domain, What::panicked);
       break;
     default:
       break;
@@ -60,20 +60,21 @@ int on_lifecycle(virConnectPtr, virDomainPtr domain, int event, int detail, void
 }
 
 void on_reboot(virConnectPtr, virDomainPtr domain, void* opaque) {
-  send(opaque, domain, What::rebooted);
+  deliver_domain_event(opaque, domain, What::rebooted);
 }
 
 void on_watchdog(virConnectPtr, virDomainPtr domain, int action, void* opaque) {
   static constexpr const char* names[] = {"none",     "pause", "reset",     "poweroff",
                                           "shutdown", "debug", "inject-nmi"};
   const bool known = action >= 0 && static_cast<size_t>(action) < std::size(names);
-  send(opaque, domain, What::watchdog, Reason::none, known ? names[action] : "");
+  deliver_domain_event(opaque, domain, What::watchdog, Reason::none, known ? names[action] : "");
 }
 
 void on_io_error(virConnectPtr, virDomainPtr domain, const char*, const char* device, int, const char* reason,
                  void* opaque) {
-  send(opaque, domain, What::io_error, Reason::none,
-       fmt::format("{} {}", device != nullptr ? device : "?", reason != nullptr ? reason : ""));
+  deliver_domain_event(
+      opaque, domain, What::io_error, Reason::none,
+      fmt::format("{} {}", device != nullptr ? device : "?", reason != nullptr ? reason : ""));
 }
 
 template <class Callback>
@@ -87,14 +88,14 @@ int subscribe(virConnectPtr connection, int id, Callback callback, void* opaque)
 }  // namespace
 
 LibvirtEvents::LibvirtEvents(virConnectPtr connection) : connection_(connection) {
-  callbacks_.push_back(subscribe(connection, VIR_DOMAIN_EVENT_ID_LIFECYCLE, &on_lifecycle, this));
-  callbacks_.push_back(subscribe(connection, VIR_DOMAIN_EVENT_ID_REBOOT, &on_reboot, this));
-  callbacks_.push_back(subscribe(connection, VIR_DOMAIN_EVENT_ID_WATCHDOG, &on_watchdog, this));
-  callbacks_.push_back(subscribe(connection, VIR_DOMAIN_EVENT_ID_IO_ERROR_REASON, &on_io_error, this));
+  callback_ids_.push_back(subscribe(connection, VIR_DOMAIN_EVENT_ID_LIFECYCLE, &on_lifecycle, this));
+  callback_ids_.push_back(subscribe(connection, VIR_DOMAIN_EVENT_ID_REBOOT, &on_reboot, this));
+  callback_ids_.push_back(subscribe(connection, VIR_DOMAIN_EVENT_ID_WATCHDOG, &on_watchdog, this));
+  callback_ids_.push_back(subscribe(connection, VIR_DOMAIN_EVENT_ID_IO_ERROR_REASON, &on_io_error, this));
 }
 
 LibvirtEvents::~LibvirtEvents() {
-  for (const int callback : callbacks_) virConnectDomainEventDeregisterAny(connection_, callback);
+  for (const int callback : callback_ids_) virConnectDomainEventDeregisterAny(connection_, callback);
 }
 
 void LibvirtEvents::on_event(Hypervisor::Listener listener) {
@@ -102,14 +103,15 @@ void LibvirtEvents::on_event(Hypervisor::Listener listener) {
   listener_ = std::move(listener);
 }
 
-void LibvirtEvents::expect_end(const std::string& domain) {
+void LibvirtEvents::expect_destroy(const std::string& domain) {
   const std::lock_guard lock(mutex_);
-  expected_ends_.insert(domain);
+  domains_being_destroyed_.insert(domain);
 }
 
 void LibvirtEvents::deliver(DomainEvent event) {
   const std::lock_guard lock(mutex_);
-  if (event.what == What::stopped && expected_ends_.erase(event.domain) > 0) event.reason = Reason::destroyed;
+  if (event.what == What::stopped && domains_being_destroyed_.erase(event.domain) > 0)
+    event.reason = Reason::destroyed;
   if (!listener_) return;
   try {
     listener_(event);

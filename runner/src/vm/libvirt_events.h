@@ -27,14 +27,14 @@ class LibvirtEvents {
   void deliver(DomainEvent event);
   /// Call this before destroying a domain: its `stopped` event then has the reason `destroyed`, whatever
   /// reason libvirt reports.
-  void expect_end(const std::string& domain);
+  void expect_destroy(const std::string& domain);
 
  private:
   virConnectPtr connection_;
-  std::vector<int> callbacks_;
+  std::vector<int> callback_ids_;
   std::mutex mutex_;
   Hypervisor::Listener listener_;
-  std::set<std::string> expected_ends_;
+  std::set<std::string> domains_being_destroyed_;
 };
 
 }  // namespace o2lab

@@ -91,11 +91,12 @@ class LibvirtDomain : public Domain {
   const std::string& name() const override { return name_; }
   void destroy() override {
     // A daemon that was killed leaves its QEMUs running.
-    if (!local_ && virConnectIsAlive(virDomainGetConnect(handle_.get())) != 1 && process_runs(pid_, started_))
+    if (!local_ && virConnectIsAlive(virDomainGetConnect(handle_.get())) != 1 &&
+        process_is_running(pid_, started_))
       kill_qemu(pid_);
     if (ended_) return;
     sample_cpu_time();
-    events_.expect_end(name_);
+    events_.expect_destroy(name_);
     if (local_)
       kill_qemu(pid_);
     else if (pid_ > 0)
@@ -104,7 +105,7 @@ class LibvirtDomain : public Domain {
     ended_ = true;
   }
   void suspend() override { check(virDomainSuspend(handle_.get()), "suspend it"); }
-  bool stands_still() override {
+  bool is_paused() override {
     int state = VIR_DOMAIN_NOSTATE;
     return !ended_ && virDomainGetState(handle_.get(), &state, nullptr, 0) == 0 && state == VIR_DOMAIN_PAUSED;
   }
@@ -144,7 +145,7 @@ class LibvirtDomain : public Domain {
   DomainHandle handle_;
   std::string name_;
   pid_t pid_;
-  unsigned long long started_ = start_time_of(pid_);
+  unsigned long long started_ = process_start_ticks(pid_);
   bool local_;
   LibvirtEvents& events_;
   std::atomic<bool> ended_ = false;
@@ -161,10 +162,11 @@ class LibvirtHypervisor : public Hypervisor {
  public:
   explicit LibvirtHypervisor(const LibvirtOptions& options) : embedded_(options.uri.empty()) {
     const fs::path root = options.runtime_dir / "libvirt";
-    quiet_libvirt(options.runtime_dir / "libvirt.log");
+    redirect_libvirt_messages(options.runtime_dir / "libvirt.log");
     if (embedded_) {
-      prepare_embed_root(root,
-                         options.shared_cache.empty() ? cache_dir() / "libvirt-cache" : options.shared_cache);
+      prepare_embedded_driver_root(root, options.capabilities_cache_dir.empty()
+                                             ? cache_dir() / "libvirt-cache"
+                                             : options.capabilities_cache_dir);
       pid_dir_ = root / "run/qemu";
     } else if (options.uri == "qemu:///system") {
       pid_dir_ = "/run/libvirt/qemu";
@@ -173,7 +175,7 @@ class LibvirtHypervisor : public Hypervisor {
       pid_dir_ = fs::path(runtime) / "libvirt/qemu/run";
     }
     loop_ = std::make_unique<LibvirtEventLoop>();
-    uri_ = embedded_ ? embed_uri(root) : options.uri;
+    uri_ = embedded_ ? embedded_driver_uri(root) : options.uri;
     connect();
     if (!embedded_) user_ = qemu_user(connections_.back().handle.get());
   }
@@ -263,7 +265,7 @@ class LibvirtHypervisor : public Hypervisor {
 
   /// Throws ErrorKind::environment, which ends the run, if the daemon does not come back within 60 s.
   void reconnect() {
-    if (!reconnect_deadline_) reconnect_deadline_ = Deadline::of_host(60s);
+    if (!reconnect_deadline_) reconnect_deadline_ = Deadline::in_host_time(60s);
     for (pollfd stop{stop_signal_fd(), POLLIN, 0};;) {
       try {
         connect();

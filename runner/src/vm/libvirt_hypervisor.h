@@ -17,7 +17,7 @@ struct LibvirtOptions {
   /// holds sockets.
   fs::path runtime_dir;
   /// libvirt's cache of QEMU's capabilities, shared by all runs of a user; empty: cache_dir()/libvirt-cache.
-  fs::path shared_cache;
+  fs::path capabilities_cache_dir;
 };
 
 /// Connects to libvirt. Throws ErrorKind::environment on failure. Create at most one per process, because

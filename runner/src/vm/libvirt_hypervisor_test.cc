@@ -145,7 +145,7 @@ TEST(LibvirtHypervisor, RunsSuspendsResumesAndDestroysANode) {
     const std::unique_ptr<Domain> node = lab.hypervisor().create(spec);
     EXPECT_EQ(lab.console_line(0), "alive");
     EXPECT_TRUE(node->active());
-    EXPECT_NE(start_time_of(node->pid()), 0U);
+    EXPECT_NE(process_start_ticks(node->pid()), 0U);
     EXPECT_GT(node->cpu_time(), Duration::zero());
     EXPECT_TRUE(lab.events.wait_for(spec.name, What::started));
     node->suspend();
@@ -259,7 +259,7 @@ TEST(LibvirtHypervisor, NodeEndsWithItsObject) {
     const NodeSpec spec = lab.spec(1);
     const pid_t pid = lab.hypervisor().create(spec)->pid();
     EXPECT_TRUE(lab.events.wait_for(spec.name, What::stopped, Reason::destroyed));
-    EXPECT_EQ(start_time_of(pid), 0U);
+    EXPECT_EQ(process_start_ticks(pid), 0U);
   });
 }
 
@@ -272,7 +272,7 @@ TEST(LibvirtHypervisor, KillOfTheRunnerLeavesNoQemu) {
     in_a_process(
         [&] {
           TinyLab lab;
-          leave_clean(lab.dir, {});
+          remove_at_exit(lab.dir, {});
           const std::unique_ptr<Domain> node = lab.hypervisor().create(lab.spec(1));
           const pid_t pid = node->pid();
           EXPECT_EQ(::write(out.get(), &pid, sizeof pid), static_cast<ssize_t>(sizeof pid));
@@ -283,7 +283,7 @@ TEST(LibvirtHypervisor, KillOfTheRunnerLeavesNoQemu) {
   if (testing::Test::IsSkipped()) return;
   pid_t pid = 0;
   ASSERT_EQ(::read(in.get(), &pid, sizeof pid), static_cast<ssize_t>(sizeof pid));
-  EXPECT_EQ(start_time_of(pid), 0U);
+  EXPECT_EQ(process_start_ticks(pid), 0U);
 }
 
 TEST(LibvirtHypervisor, StartFailureReportsTheReason) {
@@ -338,7 +338,7 @@ TEST(LibvirtErrors, ErrorKindDoesNotDependOnTheLocale) {
 }
 
 TEST(LibvirtErrors, EmbeddedRootIsEscapedInTheUri) {
-  EXPECT_EQ(embed_uri("/tmp/a b&c"), "qemu:///embed?root=/tmp/a%20b%26c");
+  EXPECT_EQ(embedded_driver_uri("/tmp/a b&c"), "qemu:///embed?root=/tmp/a%20b%26c");
 }
 
 }  // namespace libvirt_hypervisor_test

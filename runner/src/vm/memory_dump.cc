@@ -23,9 +23,10 @@ constexpr Duration kPauseTimeout = 20s;
 /// Runs `work` in parallel for all domains that are not in `failures`. A domain whose work throws or times
 /// out is added to `failures` with the reason. `while_running` is called once all work has started, with a
 /// function that reports whether a node's work has ended.
-void for_all(const std::map<int, Domain*>& domains, const Deadline& deadline,
-             std::map<int, std::string>& failures, const std::function<void(int, Domain&)>& work,
-             const std::function<void(const std::function<bool(int)>& ended)>& while_running = {}) {
+void run_on_each_domain(
+    const std::map<int, Domain*>& domains, const Deadline& deadline, std::map<int, std::string>& failures,
+    const std::function<void(int, Domain&)>& work,
+    const std::function<void(const std::function<bool(int)>& ended)>& while_running = {}) {
   struct Task {
     std::atomic<bool> ended = false;
     std::future<void> future;
@@ -69,18 +70,18 @@ std::string memory_dump_name(int node) {
   return fmt::format("node{}.vmcore", node);
 }
 
-MemoryDumps dump_memory(const std::map<int, Domain*>& domains, const fs::path& dir,
-                        const std::function<void(bool)>& bypass_disk_faults, Duration limit) noexcept {
-  MemoryDumps out;
+MemoryDumpResults dump_memory(const std::map<int, Domain*>& domains, const fs::path& dir,
+                              const std::function<void(bool)>& bypass_disk_faults, Duration limit) noexcept {
+  MemoryDumpResults out;
   try {
-    const Deadline deadline = Deadline::of_host(limit);
+    const Deadline deadline = Deadline::in_host_time(limit);
     const TimePoint begun = Clock::now();
     std::set<int> already_paused;  // nodes that were already paused; they are not resumed
     std::map<int, TimePoint> paused_at;
     for (const auto& [node, domain] : domains) {
       // Send SIGCONT first, because a QEMU that was stopped with SIGSTOP does not respond to libvirt.
       if (const pid_t pid = domain->pid(); pid > 0) ::kill(pid, SIGCONT);
-      if (domain->stands_still()) already_paused.insert(node);
+      if (domain->is_paused()) already_paused.insert(node);
     }
     const auto bypass = [&](bool on) {
       try {
@@ -92,16 +93,16 @@ MemoryDumps dump_memory(const std::map<int, Domain*>& domains, const fs::path& d
     const auto wait_until_all_paused = [&](const std::function<bool(int)>& ended) {
       try {
         WaitHub().wait(
-            "all vCPUs to stop", Deadline::of_host(std::min(kPauseTimeout, limit)),
+            "all vCPUs to stop", Deadline::in_host_time(std::min(kPauseTimeout, limit)),
             [&] {
               bool all = true;
               for (const auto& [node, domain] : domains) {
                 if (paused_at.count(node) > 0) continue;
-                const bool finished = ended(node);  // checked first: after that, stands_still() is final
-                if (domain->stands_still()) paused_at[node] = Clock::now();
+                const bool finished = ended(node);  // checked first: after that, is_paused() is final
+                if (domain->is_paused()) paused_at[node] = Clock::now();
                 all = all && (finished || paused_at.count(node) > 0);
               }
-              return Seen{all, "some vCPUs are still running"};
+              return PredicateResult{all, "some vCPUs are still running"};
             },
             5ms);
       } catch (const Error&) {
@@ -109,15 +110,15 @@ MemoryDumps dump_memory(const std::map<int, Domain*>& domains, const fs::path& d
       }
       bypass(true);
     };
-    for_all(
-        domains, Deadline::at(std::min(deadline.when(), Deadline::of_host(2 * kPauseTimeout).when())),
-        out.missing,
+    run_on_each_domain(
+        domains, Deadline::at(std::min(deadline.when(), Deadline::in_host_time(2 * kPauseTimeout).when())),
+        out.error_by_node,
         [&](int node, Domain& domain) {
           if (already_paused.count(node) == 0) domain.suspend();
         },
         wait_until_all_paused);
     bypass(false);
-    const std::map<int, std::string> not_paused = out.missing;
+    const std::map<int, std::string> not_paused = out.error_by_node;
     TimePoint first = TimePoint::max();
     TimePoint last = TimePoint::min();
     for (const auto& [node, at] : paused_at) {
@@ -125,8 +126,8 @@ MemoryDumps dump_memory(const std::map<int, Domain*>& domains, const fs::path& d
       first = std::min(first, at);
       last = std::max(last, at);
     }
-    if (first <= last) out.spread = last - first;
-    for_all(domains, deadline, out.missing, [&](int node, Domain& domain) {
+    if (first <= last) out.pause_time_spread = last - first;
+    run_on_each_domain(domains, deadline, out.error_by_node, [&](int node, Domain& domain) {
       const fs::path file = dir / memory_dump_name(node);
       domain.dump_memory(file);
       if (::access(file.c_str(), R_OK) != 0)
@@ -135,13 +136,13 @@ MemoryDumps dump_memory(const std::map<int, Domain*>& domains, const fs::path& d
     });
     // Resume nodes even if they could not be dumped.
     std::map<int, std::string> not_resumed = not_paused;
-    for_all(domains, deadline, not_resumed, [&](int node, Domain& domain) {
+    run_on_each_domain(domains, deadline, not_resumed, [&](int node, Domain& domain) {
       if (already_paused.count(node) == 0) domain.resume();
     });
-    for (const auto& [node, reason] : out.missing) fs::remove(dir / memory_dump_name(node));
-    out.took = Clock::now() - begun;
+    for (const auto& [node, reason] : out.error_by_node) fs::remove(dir / memory_dump_name(node));
+    out.total_time = Clock::now() - begun;
   } catch (const std::exception& error) {
-    for (const auto& [node, domain] : domains) out.missing.emplace(node, error.what());
+    for (const auto& [node, domain] : domains) out.error_by_node.emplace(node, error.what());
   }
   return out;
 }

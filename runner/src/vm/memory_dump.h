@@ -14,10 +14,10 @@ namespace o2lab {
 /// Returns the file name of a node's dump, such as "node2.vmcore".
 std::string memory_dump_name(int node);
 
-struct MemoryDumps {
-  std::map<int, std::string> missing;  ///< nodes without a dump, each with the reason in one line
-  Duration spread{};                   ///< time between pausing the first node and pausing the last node
-  Duration took{};
+struct MemoryDumpResults {
+  std::map<int, std::string> error_by_node;  ///< nodes without a dump, each with the reason in one line
+  Duration pause_time_spread{};  ///< time between pausing the first node and pausing the last node
+  Duration total_time{};
 };
 
 /// Dumps the memory of these domains (by node number) at one instant, each to its own file in `dir`. All
@@ -27,8 +27,8 @@ struct MemoryDumps {
 ///
 /// QEMU finishes pausing only when all disk requests have completed. So `bypass_disk_faults` is called with
 /// true when all vCPUs have stopped, to release held requests, and with false before any vCPU runs again.
-MemoryDumps dump_memory(const std::map<int, Domain*>& domains, const fs::path& dir,
-                        const std::function<void(bool)>& bypass_disk_faults = {},
-                        Duration limit = 120s) noexcept;
+MemoryDumpResults dump_memory(const std::map<int, Domain*>& domains, const fs::path& dir,
+                              const std::function<void(bool)>& bypass_disk_faults = {},
+                              Duration limit = 120s) noexcept;
 
 }  // namespace o2lab

@@ -38,8 +38,8 @@ class MemoryDump : public testing::Test {
 };
 
 TEST_F(MemoryDump, AllNodesArePausedBeforeTheFirstDump) {
-  const MemoryDumps dumps = dump_memory(domains_, dir_.path());
-  EXPECT_TRUE(dumps.missing.empty());
+  const MemoryDumpResults dumps = dump_memory(domains_, dir_.path());
+  EXPECT_TRUE(dumps.error_by_node.empty());
   size_t last_suspend = 0;
   size_t first_dump = SIZE_MAX;
   size_t last_dump = 0;
@@ -58,9 +58,9 @@ TEST_F(MemoryDump, AllNodesArePausedBeforeTheFirstDump) {
 
 TEST_F(MemoryDump, FailingNodeDoesNotAffectTheOthers) {
   fake_.fail_next("n2", "dump_memory");
-  const MemoryDumps dumps = dump_memory(domains_, dir_.path());
-  ASSERT_EQ(dumps.missing.size(), 1U);
-  EXPECT_THAT(dumps.missing.at(2), HasSubstr("cannot dump_memory it"));
+  const MemoryDumpResults dumps = dump_memory(domains_, dir_.path());
+  ASSERT_EQ(dumps.error_by_node.size(), 1U);
+  EXPECT_THAT(dumps.error_by_node.at(2), HasSubstr("cannot dump_memory it"));
   EXPECT_TRUE(fs::exists(dir_.path() / "node1.vmcore"));
   EXPECT_FALSE(fs::exists(dir_.path() / "node2.vmcore"));
   EXPECT_TRUE(fs::exists(dir_.path() / "node3.vmcore"));
@@ -69,16 +69,16 @@ TEST_F(MemoryDump, FailingNodeDoesNotAffectTheOthers) {
 
 TEST_F(MemoryDump, ANodeThatCannotBeStoppedIsNotDumped) {
   fake_.fail_next("n1", "suspend");
-  const MemoryDumps dumps = dump_memory(domains_, dir_.path());
-  EXPECT_EQ(dumps.missing.count(1), 1U);
+  const MemoryDumpResults dumps = dump_memory(domains_, dir_.path());
+  EXPECT_EQ(dumps.error_by_node.count(1), 1U);
   EXPECT_EQ(position("dump_memory n1"), fake_.calls().size());
   EXPECT_EQ(position("resume n1"), fake_.calls().size());
 }
 
 TEST_F(MemoryDump, EndedNodeHasNoDump) {
   fake_.end("n3", DomainEvent::Reason::crashed);
-  const MemoryDumps dumps = dump_memory(domains_, dir_.path());
-  EXPECT_THAT(dumps.missing.at(3), HasSubstr("not running"));
+  const MemoryDumpResults dumps = dump_memory(domains_, dir_.path());
+  EXPECT_THAT(dumps.error_by_node.at(3), HasSubstr("not running"));
   EXPECT_TRUE(fs::exists(dir_.path() / "node1.vmcore"));
 }
 
@@ -88,14 +88,14 @@ TEST_F(MemoryDump, DiskFaultsAreBypassedOnlyWhileAllNodesArePaused) {
   // Like QEMU: the vCPUs have stopped, but suspend() still waits for a disk.
   fake_.in_suspend([&](const std::string& domain) {
     if (domain != "n2") return;
-    WaitHub().wait("the disk", Deadline::in(10s), [&] { return Seen{lifted.load(), "it hangs"}; });
+    WaitHub().wait("the disk", Deadline::in(10s), [&] { return PredicateResult{lifted.load(), "it hangs"}; });
   });
-  const MemoryDumps dumps = dump_memory(domains_, dir_.path(), [&](bool on) {
-    for (const auto& [node, domain] : domains_) EXPECT_TRUE(domain->stands_still()) << node;
+  const MemoryDumpResults dumps = dump_memory(domains_, dir_.path(), [&](bool on) {
+    for (const auto& [node, domain] : domains_) EXPECT_TRUE(domain->is_paused()) << node;
     lifted = on;
     calls.push_back(fake_.calls().size());
   });
-  EXPECT_TRUE(dumps.missing.empty());
+  EXPECT_TRUE(dumps.error_by_node.empty());
   ASSERT_EQ(calls.size(), 2U);
   EXPECT_LE(calls[1], position("resume n2"));
   EXPECT_FALSE(lifted);
@@ -103,10 +103,10 @@ TEST_F(MemoryDump, DiskFaultsAreBypassedOnlyWhileAllNodesArePaused) {
 
 TEST_F(MemoryDump, AlreadyPausedNodeStaysPaused) {
   domains_.at(2)->suspend();
-  const MemoryDumps dumps = dump_memory(domains_, dir_.path());
-  EXPECT_TRUE(dumps.missing.empty());
-  EXPECT_TRUE(domains_.at(2)->stands_still());
-  EXPECT_FALSE(domains_.at(1)->stands_still());
+  const MemoryDumpResults dumps = dump_memory(domains_, dir_.path());
+  EXPECT_TRUE(dumps.error_by_node.empty());
+  EXPECT_TRUE(domains_.at(2)->is_paused());
+  EXPECT_FALSE(domains_.at(1)->is_paused());
 }
 
 }  // namespace memory_dump_test

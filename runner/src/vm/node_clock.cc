@@ -11,12 +11,12 @@ namespace o2lab {
 
 namespace {
 
-constexpr const char* kLibrary = "qemu-o2lab-clock.so";
+constexpr const char* kClockLibraryFileName = "qemu-o2lab-clock.so";
 
 }  // namespace
 
 fs::path clock_library() {
-  fs::path library = path_in_program_dir(kLibrary);
+  fs::path library = path_in_program_dir(kClockLibraryFileName);
   if (!fs::exists(library))
     fail(ErrorKind::environment,
          "the lab clock's QEMU library {} is missing: run `make runner`, or use --clock real",
@@ -37,14 +37,14 @@ bool clock_differs_from_host() {
 bool has_stable_tsc(Accel accel) {
   const std::string used =
       read_file_or_empty("/sys/devices/system/clocksource/clocksource0/current_clocksource");
-  return told_tsc_khz() != 0 && (accel != Accel::kvm || (used != "hpet\n" && used != "acpi_pm\n"));
+  return guest_tsc_khz() != 0 && (accel != Accel::kvm || (used != "hpet\n" && used != "acpi_pm\n"));
 }
 
 }  // namespace
 
-std::unique_ptr<LabClock> make_lab_clock(const fs::path& file, Pace pace, Accel accel,
+std::unique_ptr<LabClock> make_lab_clock(const fs::path& file, ClockSpeed pace, Accel accel,
                                          const std::string& connect) {
-  if (pace.real() && !clock_differs_from_host()) return nullptr;
+  if (pace.is_real_time() && !clock_differs_from_host()) return nullptr;
   if (!connect.empty())
     fail(
         ErrorKind::input,
@@ -54,24 +54,24 @@ std::unique_ptr<LabClock> make_lab_clock(const fs::path& file, Pace pace, Accel 
     fail(ErrorKind::environment, "--clock {}: this host has no stable time stamp counter: use --clock real",
          text_of(pace));
   clock_library();
-  return std::make_unique<LabClock>(file, pace, accel == Accel::kvm ? 0 : told_tsc_khz());
+  return std::make_unique<LabClock>(file, pace, accel == Accel::kvm ? 0 : guest_tsc_khz());
 }
 
-Pace default_pace(Accel accel, const std::string& connect) {
+ClockSpeed default_clock_speed(Accel accel, const std::string& connect) {
   const bool possible = accel == Accel::tcg && connect.empty() && has_stable_tsc(accel) &&
-                        fs::exists(path_in_program_dir(kLibrary));
-  return possible ? pace_from("auto") : Pace();
+                        fs::exists(path_in_program_dir(kClockLibraryFileName));
+  return possible ? parse_clock_speed("auto") : ClockSpeed();
 }
 
-Pace fitted(Pace pace, Accel accel, double load_per_cpu) {
-  if (accel != Accel::kvm || pace.steady()) return pace;
+ClockSpeed speed_for_accel(ClockSpeed pace, Accel accel, double load_per_cpu) {
+  if (accel != Accel::kvm || pace.is_constant()) return pace;
   const int rate = load_per_cpu < 1 ? 8 : load_per_cpu < 2 ? 2 : 1;
   return {rate, rate};
 }
 
 NodeClock node_clock(const LabClock* clock, Accel accel) {
   if (clock == nullptr) return {};
-  return {clock->file(), clock_library(), accel == Accel::kvm ? clock->pace().busy : 1};
+  return {clock->file(), clock_library(), accel == Accel::kvm ? clock->clock_speed().busy_factor : 1};
 }
 
 }  // namespace o2lab

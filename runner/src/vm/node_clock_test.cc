@@ -26,7 +26,7 @@ namespace node_clock_test {
 
 class NodeClockTest : public testing::Test {
  protected:
-  std::unique_ptr<LabClock> make(Pace pace, Accel accel) const {
+  std::unique_ptr<LabClock> make(ClockSpeed pace, Accel accel) const {
     return make_lab_clock(dir_.path() / "clock", pace, accel, "");
   }
   /// Loads the library into this process as into the QEMU of node 1.
@@ -71,7 +71,7 @@ TEST_F(NodeClockTest, SkipsNoTimeUntilTheRunnerKnowsThatANodeHasEnded) {
     };
     EXPECT_FALSE(node_works(R"({"timestamp": {"seconds": 1}, "event": "STOP"})"));
     EXPECT_TRUE(node_works(R"({"timestamp": {"seconds": 1}, "event": "SHUTDOWN", "data": {"guest": true}})"));
-    rests_for_good(1);
+    mark_node_stopped(1);
     EXPECT_FALSE(node_works(R"({"return": {}})"));
   });
 }
@@ -91,9 +91,9 @@ TEST_F(NodeClockTest, MainLoopSleepsUntilItsTimeWithoutPolling) {
     rusage after{};
     ::getrusage(RUSAGE_THREAD, &before);
     {
-      std::optional<AtWork> busy(std::in_place);
+      std::optional<BusyScope> busy(std::in_place);
       const std::jthread other([&] {
-        const AtWork too;
+        const BusyScope too;
         std::this_thread::sleep_for(300ms);
       });
       busy.reset();
@@ -119,7 +119,7 @@ TEST_F(NodeClockTest, InstalledQemuAcceptsTheTscPatch) {
         {{"qemu-system-x86_64", "--version"},
          {{"LD_PRELOAD", settings.library}, {O2LAB_CLOCK_FILE, settings.file}, {O2LAB_CLOCK_NODE, "1"}},
          qemu_output});
-    const auto status = qemu.wait(Deadline::of_host(60s));
+    const auto status = qemu.wait(Deadline::in_host_time(60s));
     ASSERT_TRUE(status);
     EXPECT_TRUE(status->ok()) << read_file_or_empty(qemu_output);
   });
@@ -132,18 +132,18 @@ TEST_F(NodeClockTest, IsNotCreatedWhereNodesCannotFollowIt) {
 }
 
 TEST(DefaultClockSpeed, DefaultsToAutoWhereNodesSupportIt) {
-  EXPECT_EQ(text_of(default_pace(Accel::tcg, "")), "auto");
-  EXPECT_EQ(text_of(default_pace(Accel::kvm, "")), "real");
-  EXPECT_EQ(text_of(default_pace(Accel::tcg, "qemu:///system")), "real");
+  EXPECT_EQ(text_of(default_clock_speed(Accel::tcg, "")), "auto");
+  EXPECT_EQ(text_of(default_clock_speed(Accel::kvm, "")), "real");
+  EXPECT_EQ(text_of(default_clock_speed(Accel::tcg, "qemu:///system")), "real");
 }
 
 TEST(SpeedForAccel, KvmRateDependsOnTheHostLoad) {
-  const Pace automatic = pace_from("auto");
-  EXPECT_EQ(fitted(automatic, Accel::tcg, 0), automatic);
-  EXPECT_EQ(text_of(fitted(automatic, Accel::kvm, 0.5)), "8");
-  EXPECT_EQ(text_of(fitted(automatic, Accel::kvm, 1.5)), "2");
-  EXPECT_EQ(text_of(fitted(automatic, Accel::kvm, 9)), "real");
-  EXPECT_EQ(text_of(fitted({4, 4}, Accel::kvm, 9)), "4") << "chosen by the user";
+  const ClockSpeed automatic = parse_clock_speed("auto");
+  EXPECT_EQ(speed_for_accel(automatic, Accel::tcg, 0), automatic);
+  EXPECT_EQ(text_of(speed_for_accel(automatic, Accel::kvm, 0.5)), "8");
+  EXPECT_EQ(text_of(speed_for_accel(automatic, Accel::kvm, 1.5)), "2");
+  EXPECT_EQ(text_of(speed_for_accel(automatic, Accel::kvm, 9)), "real");
+  EXPECT_EQ(text_of(speed_for_accel({4, 4}, Accel::kvm, 9)), "4") << "chosen by the user";
 }
 
 TEST_F(NodeClockTest, IsCreatedForRealTimeAfterAFastClock) {
@@ -156,7 +156,7 @@ TEST_F(NodeClockTest, IsCreatedForRealTimeAfterAFastClock) {
     }
     const auto real = make({}, Accel::tcg);
     ASSERT_NE(real, nullptr);
-    EXPECT_TRUE(real->pace().real());
+    EXPECT_TRUE(real->clock_speed().is_real_time());
     EXPECT_FALSE(node_clock(real.get(), Accel::tcg).file.empty());
     EXPECT_GE(Clock::now() - begun, 1s);
   });

@@ -21,14 +21,14 @@ using nlohmann::json;
 
 /// Timeout for saving or loading a node's device state. The state is about 3 MB, which takes 0.05 s on an
 /// idle host.
-constexpr Duration kLimit = 60s;
-constexpr const char* kFdName = "o2lab-devices";
+constexpr Duration kDeviceStateTimeout = 60s;
+constexpr const char* kQmpFdName = "o2lab-devices";
 
 /// Sends commands to QEMU's monitor (qemu-qmp-ref(7)). libvirt's own save functions would also write the
 /// memory.
-class Monitor {
+class QmpMonitor {
  public:
-  Monitor(virDomainPtr domain, const std::string& who) : domain_(domain), who_(who) {}
+  QmpMonitor(virDomainPtr domain, const std::string& who) : domain_(domain), who_(who) {}
 
   json execute(const char* command, const json& arguments = json::object(), int fd = -1) const {
     const std::string text = json_text(json{{"execute", command}, {"arguments", arguments}});
@@ -52,18 +52,18 @@ class Monitor {
             {{"capabilities", {{{"capability", "x-ignore-shared"}, {"state", true}}}}});
     // QEMU 7.2 has no "file:" URI, and QEMU 11 does not accept a regular file for "fd:".
     const bool by_name = execute("query-version").at("qemu").at("major").get<int>() >= 9;
-    if (!by_name) execute("getfd", {{"fdname", kFdName}}, fd);
-    execute(command, {{"uri", by_name ? "file:" + file.native() : std::string("fd:") + kFdName}});
+    if (!by_name) execute("getfd", {{"fdname", kQmpFdName}}, fd);
+    execute(command, {{"uri", by_name ? "file:" + file.native() : std::string("fd:") + kQmpFdName}});
     // This wait uses its own WaitHub, which Ctrl-C does not interrupt. An interrupted run destroys the
     // domain, and that ends the wait.
     WaitHub().wait(
-        fmt::format("{} of {}", command, who_), Deadline::of_host(kLimit),
+        fmt::format("{} of {}", command, who_), Deadline::in_host_time(kDeviceStateTimeout),
         [this] {
           const json state = execute("query-migrate");
           const std::string status = state.value("status", "none");
           if (status == "failed")
             fail(ErrorKind::infra, "{}: QEMU: {}", who_, state.value("error-desc", "migration failed"));
-          return Seen{status == "completed", status};
+          return PredicateResult{status == "completed", status};
         },
         5ms, WaitHub::Ask::polled);
   }
@@ -83,12 +83,12 @@ UniqueFd open_file(const std::string& who, const fs::path& file, int flags) {
 
 void save_devices(virDomainPtr domain, const std::string& who, const fs::path& file) {
   const UniqueFd fd = open_file(who, file, O_WRONLY | O_CREAT | O_TRUNC);
-  Monitor(domain, who).migrate("migrate", file, fd.get());
+  QmpMonitor(domain, who).migrate("migrate", file, fd.get());
 }
 
 void load_devices(virDomainPtr domain, const std::string& who, const fs::path& file) {
   const UniqueFd fd = open_file(who, file, O_RDONLY);
-  Monitor(domain, who).migrate("migrate-incoming", file, fd.get());
+  QmpMonitor(domain, who).migrate("migrate-incoming", file, fd.get());
 }
 
 }  // namespace o2lab

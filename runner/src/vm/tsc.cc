@@ -15,7 +15,7 @@ namespace o2lab {
 #ifdef __x86_64__
 namespace {
 
-struct Stamp {
+struct TscSample {
   int64_t ns = 0;
   uint64_t ticks = 0;
 };
@@ -26,8 +26,8 @@ int64_t host_ns() {
 
 // Reads the TSC and the host's monotonic clock as close to the same moment as possible, by taking the fastest
 // of eight attempts.
-Stamp stamp() {
-  Stamp best;
+TscSample sample_tsc() {
+  TscSample best;
   int64_t shortest = INT64_MAX;
   for (int i = 0; i < 8; ++i) {
     const int64_t before = host_ns();
@@ -40,10 +40,10 @@ Stamp stamp() {
   return best;
 }
 
-unsigned measure() {
-  const Stamp first = stamp();
+unsigned measure_tsc_khz() {
+  const TscSample first = sample_tsc();
   ::poll(nullptr, 0, 20);
-  const Stamp last = stamp();
+  const TscSample last = sample_tsc();
   // TSC ticks per ns are a frequency in GHz; the factor 1e6 converts that to kHz.
   return static_cast<unsigned>(std::lround(static_cast<double>(last.ticks - first.ticks) * 1e6 /
                                            static_cast<double>(last.ns - first.ns)));
@@ -52,7 +52,7 @@ unsigned measure() {
 }  // namespace
 
 unsigned host_tsc_khz() {
-  static const unsigned khz = measure();
+  static const unsigned khz = measure_tsc_khz();
   return khz;
 }
 #else
@@ -61,7 +61,7 @@ unsigned host_tsc_khz() {
 }
 #endif
 
-unsigned told_tsc_khz() {
+unsigned guest_tsc_khz() {
   constexpr unsigned kRound = 100;
   return (host_tsc_khz() + kRound / 2) / kRound * kRound;
 }

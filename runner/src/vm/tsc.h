@@ -10,6 +10,6 @@ unsigned host_tsc_khz();
 
 /// Returns the TSC frequency to pass on the guests' kernel command line. The value is rounded, because
 /// measurements differ by a kHz or two and a checkpoint is valid for only one command line.
-unsigned told_tsc_khz();
+unsigned guest_tsc_khz();
 
 }  // namespace o2lab

@@ -17,7 +17,7 @@ namespace o2lab {
 namespace {
 
 /// Returns the console lines that have a printk timestamp, such as "[   12.345678] …".
-std::string kernel_lines(const std::string& console) {
+std::string printk_lines(const std::string& console) {
   std::string out;
   for (std::string line : split_lines(console)) {
     line.erase(std::remove(line.begin(), line.end(), '\r'), line.end());
@@ -45,7 +45,7 @@ nlohmann::ordered_json all_heartbeat_writes(const fs::path& case_dir, int nodes,
   return out;
 }
 
-std::string tail(const std::string& text, size_t bytes) {
+std::string last_bytes_of(const std::string& text, size_t bytes) {
   if (text.size() <= bytes) return text;
   const size_t line = text.find('\n', text.size() - bytes);
   return line == std::string::npos ? std::string() : text.substr(line + 1);
@@ -65,12 +65,12 @@ void collect_artefacts(const fs::path& run_dir, const fs::path& case_dir, int no
     const std::string stem = fmt::format("node{}", node);
     const std::string console = read_file_or_empty(case_dir / (stem + ".console"));
     if (console.empty()) continue;
-    write_file(case_dir / (stem + ".dmesg"), kernel_lines(console));
+    write_file(case_dir / (stem + ".dmesg"), printk_lines(console));
     list(stem + " console", stem + ".console");
     list(stem + " dmesg", stem + ".dmesg");
-    list(stem + " locks", lock_state_name(node));
+    list(stem + " locks", lock_state_file_name(node));
     list(stem + " journal", stem + ".journal");
-    if (node == relevant_node && result.failed()) result.console_tail = tail(console, 4000);
+    if (node == relevant_node && result.failed()) result.console_tail = last_bytes_of(console, 4000);
   }
   if (!regions.empty()) {
     write_file(case_dir / "heartbeat.json",

@@ -32,7 +32,7 @@ std::vector<Event> disk_path_deaths(const EventLog& events, size_t first_event) 
 
 /// Returns a finding if libvirt or an nbdkit process has died. The nodes fail as a result, but the cause is
 /// the infrastructure.
-std::optional<Finding> infrastructure_failure(LabContext& lab, size_t first_event) {
+std::optional<Finding> infrastructure_failure_finding(LabContext& lab, size_t first_event) {
   Finding finding{"the connection to libvirt has ended, and with it the nodes: was its daemon restarted?"};
   finding.kind = FindingKind::lab;
   if (lab.services().hypervisor->was_disconnected()) return finding;
@@ -46,7 +46,7 @@ std::optional<Finding> infrastructure_failure(LabContext& lab, size_t first_even
 }
 
 /// Returns the suite name in snake_case, for the field "family" of results.
-std::string family_of(const CaseSpec& spec) {
+std::string snake_case_suite_name(const CaseSpec& spec) {
   std::string out;
   for (const char c : spec.suite) {
     const auto letter = static_cast<unsigned char>(c);
@@ -72,48 +72,49 @@ std::string no_audit_reason(const CaseSpec& spec) {
 
 CaseAttempt::CaseAttempt(LabContext& lab, LiveCluster& live, CaseEvidence& evidence, CaseBundle& bundle,
                          ClusterSource& source)
-    : lab_(lab), live_(live), evidence_(evidence), bundle_(bundle), source_(source) {
-  lab_.hub().on_letting_go([this] {
+    : lab_(lab), live_cluster_(live), evidence_(evidence), bundle_(bundle), cluster_source_(source) {
+  lab_.hub().on_before_release([this] {
     if (std::uncaught_exceptions() > 0 || evidence_.record.failed()) save_failure_state();
   });
 }
 
 CaseAttempt::~CaseAttempt() {
-  lab_.hub().on_letting_go({});
+  lab_.hub().on_before_release({});
 }
 
 void CaseAttempt::reset_evidence() {
   evidence_.reset();
-  first_event_ = lab_.events().position();
-  initial_lag_ = o2lab::behind(lab_.clock(), lab_.accel(), live_.qemu_cpu());
+  first_event_position_ = lab_.events().position();
+  initial_clock_lag_ = o2lab::total_clock_lag(lab_.clock(), lab_.accel(), live_cluster_.qemu_cpu_time());
 }
 
-CaseResult CaseAttempt::begin(const RegisteredCase& test_case, uint64_t seed) {
+CaseResult CaseAttempt::begin_attempt(const RegisteredCase& test_case, uint64_t seed) {
   const CaseSpec& spec = test_case.spec;
   const RunOptions& options = lab_.options();
   CaseResult result;
   result.suite = spec.suite;
   result.name = spec.name;
-  result.family = family_of(spec);
+  result.family = snake_case_suite_name(spec);
   result.guards = spec.guards;
   result.nodes = spec.nodes;
-  result.flavour = flavour_in(spec, options.flavour);
-  result.lab = options.lab;
+  result.flavour = effective_flavour(spec, options.flavour);
+  result.lab = options.lab_number_in_run;
   result.seed = seed;
   result.started = Clock::now();
   lab_.events().add(0, event_type::kCaseStarted, {{"case", test_case.full_name()}});
   return result;
 }
 
-Duration CaseAttempt::behind() const {
-  return o2lab::behind(lab_.clock(), lab_.accel(), live_.qemu_cpu()) - initial_lag_;
+Duration CaseAttempt::clock_lag() const {
+  return o2lab::total_clock_lag(lab_.clock(), lab_.accel(), live_cluster_.qemu_cpu_time()) -
+         initial_clock_lag_;
 }
 
-void CaseAttempt::recording_errors(const std::function<void()>& work) {
+void CaseAttempt::run_and_record_errors(const std::function<void()>& work) {
   try {
     work();
   } catch (const Error& error) {
-    lab_.record(error, evidence_.record);
+    lab_.record_error(error, evidence_.record);
   } catch (const std::exception& error) {
     evidence_.record.fail(FailureClass::infra, error.what());
   }
@@ -124,14 +125,14 @@ CaseResult CaseAttempt::run(const RegisteredCase& test_case, const fs::path& cas
   const CaseSpec& spec = test_case.spec;
   reset_evidence();
   const TimePoint requested_at = Clock::now();
-  const bool ready = source_.get_ready(spec);
+  const bool ready = cluster_source_.prepare_for_case(spec);
   if (ready) reset_evidence();
-  CaseResult result = begin(test_case, seed);
+  CaseResult result = begin_attempt(test_case, seed);
   if (!ready) result.started = requested_at;
-  const Duration cpu_before = live_.qemu_cpu();
+  const Duration cpu_before = live_cluster_.qemu_cpu_time();
   bool brought_up = false;
-  state_dir_ = case_dir;
-  recording_errors([&] {
+  failure_state_dir_ = case_dir;
+  run_and_record_errors([&] {
     const Topology topology = lab_.topology_for(spec);
     result.cluster = cluster_settings(topology, spec.nodes);
     result.kernels = kernels_in(spec, topology, lab_.options().flavour);
@@ -139,19 +140,20 @@ CaseResult CaseAttempt::run(const RegisteredCase& test_case, const fs::path& cas
     for (const auto& [node, name] : result.kernels) others[node] = &lab_.kernel(name);
     result.kernel_description = describe(lab_.kernel(result.flavour), others);
     if (!ready) return;
-    result.checkpoint = source_.bring_up(spec, case_dir, seed);
+    result.checkpoint = cluster_source_.bring_up(spec, case_dir, seed);
     brought_up = true;
-    Lab lab(spec, live_.cluster(), live_.o2cb(), lab_.hub(), lab_.events(), evidence_.oracle,
+    Lab lab(spec, live_cluster_.cluster(), live_cluster_.o2cb(), lab_.hub(), lab_.events(), evidence_.oracle,
             evidence_.record, lab_.options().no_faults, seed, replayed);
     evidence_.record.set_step("");
-    lab_.events().add(0, event_type::kCaseBody);
+    lab_.events().add(0, event_type::kCaseBodyStarted);
     test_case.body(lab);
     evidence_.record.set_step("");
   });
-  const std::map<int, HeartbeatRegion> regions = end(spec, case_dir, brought_up);
-  recording_errors([&] { source_.end(case_dir); });
-  if (brought_up) result.fact("node_cpu_seconds", to_seconds(live_.qemu_cpu() - cpu_before));
-  conclude(spec, case_dir, regions, result);
+  const std::map<int, HeartbeatRegion> regions = audit_and_release_nodes(spec, case_dir, brought_up);
+  run_and_record_errors([&] { cluster_source_.end_case(case_dir); });
+  if (brought_up)
+    result.add_metric("node_cpu_seconds", to_seconds(live_cluster_.qemu_cpu_time() - cpu_before));
+  decide_verdict(spec, case_dir, regions, result);
   return result;
 }
 
@@ -165,45 +167,45 @@ AuditContext CaseAttempt::audit_context(const CaseSpec& spec, const fs::path& ca
   }
   topology.nodes = spec.nodes;
   topology.volumes = spec.volumes;
-  Cluster* cluster = live_.is_up() ? &live_.cluster() : nullptr;
-  return {evidence_.record, lab_.events(), first_event_,       &lab_.hub(),
-          cluster,          topology,      lab_.runtime_dir(), case_dir};
+  Cluster* cluster = live_cluster_.is_up() ? &live_cluster_.cluster() : nullptr;
+  return {evidence_.record, lab_.events(), first_event_position_, &lab_.hub(),
+          cluster,          topology,      lab_.runtime_dir(),    case_dir};
 }
 
-void CaseAttempt::audit_passed(const CaseSpec& spec, AuditContext& context,
-                               const std::function<void()>& release) {
+void CaseAttempt::audit_passed_case(const CaseSpec& spec, AuditContext& context,
+                                    const std::function<void()>& release) {
   context.record.set_step("audit");
-  live_.cluster().heal();
+  live_cluster_.cluster().heal();
   if (const std::string reason = no_audit_reason(spec); !reason.empty()) return skip_audits(context, reason);
   run_audits(context, Audit::When::mounted);
-  wait_for_gfs2_deletes(live_.cluster(), lab_.hub());
-  unmount_all(live_.cluster());
+  wait_for_gfs2_deletes(live_cluster_.cluster(), lab_.hub());
+  unmount_all(live_cluster_.cluster());
   run_audits(context, Audit::When::unmounted);
   // kmemleak's console line does not identify the leaking code, so leave the verdict to the leak audit.
-  context.record.only_note_reports("kmemleak: ");
-  audit_leaks(live_.cluster(), lab_.hub());
+  context.record.tolerate_reports("kmemleak: ");
+  audit_kernel_memory_leaks(live_cluster_.cluster(), lab_.hub());
   release();
   context.record.set_step("audit");
   run_audits(context, Audit::When::released);
   context.record.set_step("");
 }
 
-bool CaseAttempt::audit_failed(const CaseSpec& spec, AuditContext& context, bool brought_up) {
+bool CaseAttempt::audit_failed_case(const CaseSpec& spec, AuditContext& context, bool brought_up) {
   const auto skip_reason = [&]() -> std::string {
     if (lab_.interrupted()) return "the run was interrupted";
     if (std::string reason = no_audit_reason(spec); !reason.empty()) return reason;
     CaseResult so_far;
-    context.record.into(so_far);
+    context.record.copy_to(so_far);
     if (so_far.failure == FailureClass::infra) return "an infrastructure error occurred";
-    if (!brought_up || !live_.is_up()) return "the nodes were never brought up";
-    return lab_.options().keep ? "--keep leaves the nodes untouched for inspection" : "";
+    if (!brought_up || !live_cluster_.is_up()) return "the nodes were never brought up";
+    return lab_.options().keep_failed_nodes ? "--keep leaves the nodes untouched for inspection" : "";
   };
   if (const std::string reason = skip_reason(); !reason.empty()) {
     skip_audits(context, reason);
     return false;
   }
   context.record.set_step("audit after the failure");
-  recording_errors([&] { live_.cluster().heal(); });
+  run_and_record_errors([&] { live_cluster_.cluster().heal(); });
   // Wait on a separate WaitHub, because the lab's hub aborts every wait once the case has failed.
   WaitHub hub;
   const WaitHub::Guard stops = hub.add_interrupt([this]() -> std::optional<Error> {
@@ -211,68 +213,71 @@ bool CaseAttempt::audit_failed(const CaseSpec& spec, AuditContext& context, bool
     return std::nullopt;
   });
   AuditContext late = context;
-  late.hub = &hub;
-  run_late_audits(late, Audit::When::mounted);
+  late.wait_hub = &hub;
+  run_audits_after_case_failure(late, Audit::When::mounted);
   return true;
 }
 
 void CaseAttempt::record_volume_uuids() {
-  if (!live_.is_up()) return;
+  if (!live_cluster_.is_up()) return;
   try {
-    for (int volume = 0; volume < live_.cluster().plan().volumes; ++volume)
+    for (int volume = 0; volume < live_cluster_.cluster().plan().volumes; ++volume)
       lab_.events().add(0, event_type::kVolumeUuid,
-                        {{"volume", volume}, {"region", live_.o2cb().uuid(volume)}});
+                        {{"volume", volume}, {"region", live_cluster_.o2cb().uuid(volume)}});
   } catch (const Error& error) {
-    lab_.events().add(0, event_type::kVolumesUnknown, {{"error", error.what()}});
+    lab_.events().add(0, event_type::kVolumeUuidsUnreadable, {{"error", error.what()}});
   }
 }
 
-std::map<int, HeartbeatRegion> CaseAttempt::end(const CaseSpec& spec, const fs::path& case_dir,
-                                                bool brought_up) {
+std::map<int, HeartbeatRegion> CaseAttempt::audit_and_release_nodes(const CaseSpec& spec,
+                                                                    const fs::path& case_dir,
+                                                                    bool brought_up) {
   CaseRecord& record = evidence_.record;
   AuditContext context = audit_context(spec, case_dir);
   bool released = false;
   const auto release = [&] {
-    if (!std::exchange(released, true)) source_.release(spec);
+    if (!std::exchange(released, true)) cluster_source_.release_volumes(spec);
   };
-  if (!record.failed()) recording_errors([&] { audit_passed(spec, context, release); });
+  if (!record.failed()) run_and_record_errors([&] { audit_passed_case(spec, context, release); });
   // Check the host's free disk space now, while the case's disk images still exist. The images may be what
   // fills the file system.
-  if (record.failed()) lab_.check_space();
-  const bool saves_state = record.failed() && live_.is_up() && !lab_.interrupted();
+  if (record.failed()) lab_.check_free_disk_space();
+  const bool saves_state = record.failed() && live_cluster_.is_up() && !lab_.interrupted();
   if (saves_state) save_failure_state();
-  state_dir_.clear();
-  if (record.failed() && lab_.options().keep && !lab_.interrupted() && live_.is_up()) wait_for_user(spec);
-  std::map<int, HeartbeatRegion> regions = live_.regions();
+  failure_state_dir_.clear();
+  if (record.failed() && lab_.options().keep_failed_nodes && !lab_.interrupted() && live_cluster_.is_up())
+    wait_for_user(spec);
+  std::map<int, HeartbeatRegion> regions = live_cluster_.heartbeat_regions();
   record_volume_uuids();
-  const bool fsck_follows = record.failed() && audit_failed(spec, context, brought_up);
+  const bool fsck_follows = record.failed() && audit_failed_case(spec, context, brought_up);
   release();
-  if (saves_state) bundle_.keep_volumes(live_.cluster());
+  if (saves_state) bundle_.save_volumes(live_cluster_.cluster());
   if (fsck_follows) {
-    run_late_audits(context, Audit::When::released);
+    run_audits_after_case_failure(context, Audit::When::released);
     record.set_step("");
   }
   return regions;
 }
 
-void CaseAttempt::conclude(const CaseSpec& spec, const fs::path& case_dir,
-                           const std::map<int, HeartbeatRegion>& regions, CaseResult& result) {
+void CaseAttempt::decide_verdict(const CaseSpec& spec, const fs::path& case_dir,
+                                 const std::map<int, HeartbeatRegion>& regions, CaseResult& result) {
   CaseRecord& record = evidence_.record;
   for (const Finding& violation : evidence_.oracle.verdict()) record.fail(FailureClass::kernel, violation);
   AuditContext context = audit_context(spec, case_dir);
-  context.regions = regions;
-  if (!record.was_interrupted()) recording_errors([&] { run_audits(context, Audit::When::ended); });
-  for (const Finding& missing : record.missing()) record.fail(FailureClass::expectation, missing);
+  context.heartbeat_regions = regions;
+  if (!record.was_interrupted()) run_and_record_errors([&] { run_audits(context, Audit::When::ended); });
+  for (const Finding& missing : record.unmet_expectations()) record.fail(FailureClass::expectation, missing);
   if (!record.failed())
     for (const Finding& lost : record.lost_lines()) record.fail(FailureClass::infra, lost);
   result.ended = Clock::now();
-  record.into(result);
-  const std::optional<Finding> infra_failure = infrastructure_failure(lab_, first_event_);
+  record.copy_to(result);
+  const std::optional<Finding> infra_failure = infrastructure_failure_finding(lab_, first_event_position_);
   if (result.failure != FailureClass::none) {
-    lab_.check_space();
+    lab_.check_free_disk_space();
     // A failure of libvirt or nbdkit makes the result an infrastructure error, unless the kernel has reported
     // a fault that a lost disk or node cannot cause.
-    const bool lab_is_to_blame = (infra_failure || !lab_.broken().empty()) && !reports_kernel_fault(result);
+    const bool lab_is_to_blame =
+        (infra_failure || !lab_.unusable_reason().empty()) && !has_definite_kernel_bug_report(result);
     if (infra_failure)
       result.messages.insert(lab_is_to_blame ? result.messages.begin() : result.messages.end(),
                              *infra_failure);
@@ -282,7 +287,8 @@ void CaseAttempt::conclude(const CaseSpec& spec, const fs::path& case_dir,
   lab_.events().add(0, event_type::kCaseEnded,
                     {{"case", spec.suite + "." + spec.name}, {"verdict", name_of(result.verdict)}});
   try {
-    collect_artefacts(lab_.run_dir(), case_dir, spec.nodes > 0 ? spec.nodes : kServers, regions, result);
+    collect_artefacts(lab_.run_dir(), case_dir, spec.nodes > 0 ? spec.nodes : kMaxDebianServers, regions,
+                      result);
   } catch (const std::exception& error) {
     result.messages.push_back({fmt::format("artefacts: {}", error.what())});
   }
@@ -290,44 +296,46 @@ void CaseAttempt::conclude(const CaseSpec& spec, const fs::path& case_dir,
 
 void CaseAttempt::save_failure_state() noexcept {
   try {
-    const std::lock_guard lock(state_mutex_);
-    const fs::path dir = std::exchange(state_dir_, {});
-    if (dir.empty() || !live_.is_up() || lab_.interrupted()) return;
-    Cluster& cluster = live_.cluster();
+    const std::lock_guard lock(failure_state_mutex_);
+    const fs::path dir = std::exchange(failure_state_dir_, {});
+    if (dir.empty() || !live_cluster_.is_up() || lab_.interrupted()) return;
+    Cluster& cluster = live_cluster_.cluster();
     const TimePoint begun = Clock::now();
     evidence_.oracle.tolerate_deaths(Duration::zero());
     // Dump the memory first. The queries that follow may crash a node, and a node with a hung disk soon
     // fences itself.
     const TimePoint paused_at = Clock::now();
-    bundle_.keep_memory(cluster);
+    bundle_.save_memory(cluster);
     evidence_.oracle.tolerate_deaths(Clock::now() - paused_at);
     const std::map<std::string, std::string> missing_files = save_lock_state(cluster, dir);
-    bundle_.lacks(cluster, missing_files);
-    lab_.events().add(0, event_type::kStateKept,
+    bundle_.record_missing(cluster, missing_files);
+    lab_.events().add(0, event_type::kNodeStateSaved,
                       {{"seconds", to_seconds(Clock::now() - begun)}, {"lacking", missing_files}});
   } catch (const std::exception& error) {
-    lab_.events().add(0, event_type::kStateLost, {{"error", error.what()}});
+    lab_.events().add(0, event_type::kNodeStateSaveFailed, {{"error", error.what()}});
   }
 }
 
 void CaseAttempt::wait_for_user(const CaseSpec& spec) {
-  live_.publish(spec, true);
-  Lab lab(spec, live_.cluster(), live_.o2cb(), lab_.hub(), lab_.events(), evidence_.oracle, evidence_.record);
+  live_cluster_.publish(spec, true);
+  Lab lab(spec, live_cluster_.cluster(), live_cluster_.o2cb(), lab_.hub(), lab_.events(), evidence_.oracle,
+          evidence_.record);
   const LabControl control(lab_.runtime_dir(), lab);
   std::string shell_commands;
-  for (const Node* node : live_.cluster().running_nodes())
-    shell_commands += fmt::format("  {} shell node{} --lab {}\n", typed_program(), node->number(), lab_.id());
+  for (const Node* node : live_cluster_.cluster().running_nodes())
+    shell_commands +=
+        fmt::format("  {} shell node{} --lab {}\n", invoked_program_name(), node->number(), lab_.id());
   CaseResult so_far;
-  evidence_.record.into(so_far);
+  evidence_.record.copy_to(so_far);
   fmt::print(stderr,
              "\n{}.{} failed and --keep was given: {}\nNodes that still run:\n{}Ctrl-C ends the run.\n",
              spec.suite, spec.name, so_far.reason(), shell_commands.empty() ? "  none\n" : shell_commands);
-  if (lab_.options().on_stay) lab_.options().on_stay();
+  if (lab_.options().on_keep) lab_.options().on_keep();
   try {
     lab_.hub().wait(
         "Ctrl-C", Deadline::in(24h * 7),
         [this] {
-          return Seen{lab_.interrupted(), ""};
+          return PredicateResult{lab_.interrupted(), ""};
         },
         200ms);
   } catch (const Error&) {

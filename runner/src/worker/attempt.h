@@ -27,46 +27,47 @@ class CaseAttempt {
   CaseResult run(const RegisteredCase& test_case, const fs::path& case_dir, uint64_t seed,
                  const Schedule* replayed);
   /// Returns the position of the attempt's first event in the event log.
-  size_t begun() const { return first_event_; }
+  size_t first_event() const { return first_event_position_; }
   /// Returns how far the nodes have lagged behind the lab clock because the host could not keep up with it.
-  Duration behind() const;
+  Duration clock_lag() const;
 
  private:
   /// Discards the node deaths, kernel reports and findings recorded so far. Everything from now on counts for
   /// the case.
   void reset_evidence();
-  CaseResult begin(const RegisteredCase& test_case, uint64_t seed);
+  CaseResult begin_attempt(const RegisteredCase& test_case, uint64_t seed);
   /// Runs the audits, saves the state after a failure, and releases the nodes. Returns the heartbeat regions
   /// of the volumes. Never throws.
-  std::map<int, HeartbeatRegion> end(const CaseSpec& spec, const fs::path& case_dir, bool brought_up);
+  std::map<int, HeartbeatRegion> audit_and_release_nodes(const CaseSpec& spec, const fs::path& case_dir,
+                                                         bool brought_up);
   AuditContext audit_context(const CaseSpec& spec, const fs::path& case_dir);
   /// Audits a case that has not failed so far. `release` makes the nodes release the volumes. May throw.
-  void audit_passed(const CaseSpec& spec, AuditContext& context, const std::function<void()>& release);
+  void audit_passed_case(const CaseSpec& spec, AuditContext& context, const std::function<void()>& release);
   /// Audits the nodes of a failed case. Returns true if its volumes may be audited once the nodes are off.
-  bool audit_failed(const CaseSpec& spec, AuditContext& context, bool brought_up);
+  bool audit_failed_case(const CaseSpec& spec, AuditContext& context, bool brought_up);
   /// Adds the UUID of each volume to the timeline, to map heartbeat regions to volumes. Call it while the
   /// disks exist.
   void record_volume_uuids();
   /// Determines the verdict and collects the artefacts. Call it after the last kernel report of the case has
   /// arrived.
-  void conclude(const CaseSpec& spec, const fs::path& case_dir, const std::map<int, HeartbeatRegion>& regions,
-                CaseResult& result);
+  void decide_verdict(const CaseSpec& spec, const fs::path& case_dir,
+                      const std::map<int, HeartbeatRegion>& regions, CaseResult& result);
   /// Runs `work` and records any exception.
-  void recording_errors(const std::function<void()>& work);
+  void run_and_record_errors(const std::function<void()>& work);
   /// Saves the memory, locks and blocked tasks of the nodes of a failed case. Only the first call has an
   /// effect, and it happens before the body's faults and locks are released. Thread-safe.
   void save_failure_state() noexcept;
   void wait_for_user(const CaseSpec& spec);
 
   LabContext& lab_;
-  LiveCluster& live_;
+  LiveCluster& live_cluster_;
   CaseEvidence& evidence_;
   CaseBundle& bundle_;
-  ClusterSource& source_;
-  size_t first_event_ = 0;
-  Duration initial_lag_{};  ///< the lab clock's lag when the attempt started
-  std::mutex state_mutex_;  ///< needed because the case body may use several threads
-  fs::path state_dir_;      ///< the case directory; cleared once save_failure_state() has run
+  ClusterSource& cluster_source_;
+  size_t first_event_position_ = 0;
+  Duration initial_clock_lag_{};    ///< the lab clock's lag when the attempt started
+  std::mutex failure_state_mutex_;  ///< needed because the case body may use several threads
+  fs::path failure_state_dir_;      ///< the case directory; cleared once save_failure_state() has run
 };
 
 }  // namespace o2lab

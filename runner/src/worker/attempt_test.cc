@@ -26,10 +26,10 @@ class Checkout {
     put("build/kernel/stock/build.json", "{}");
     put("build/image/default/image.json", "{}");
     options_.repository = dir_.path();
-    options_.results = dir_.path() / "results";
+    options_.results_dir = dir_.path() / "results";
     options_.flavour = "stock";
     options_.accel = Accel::tcg;
-    options_.clock = Pace();
+    options_.clock = ClockSpeed();
     options_.naive_disk = true;  // needs no nbdkit and creates no checkpoint
     options_.seed = 7;
   }
@@ -48,27 +48,27 @@ class Checkout {
 class OffCluster : public ClusterSource {
  public:
   OffCluster(LabContext& lab, LiveCluster& live) : lab_(lab), live_(live) {}
-  bool get_ready(const CaseSpec&) override { return !before || before(); }
+  bool prepare_for_case(const CaseSpec&) override { return !before || before(); }
   std::string bring_up(const CaseSpec& spec, const fs::path& case_dir, uint64_t) override {
     calls.emplace_back("bring_up");
     if (fails) fail(ErrorKind::infra, "no cluster today");
-    live_.make(lab_.plan_of(spec, case_dir));
+    live_.create_cluster(lab_.cluster_plan_for(spec, case_dir));
     return "key";
   }
   fs::path log_dir(const fs::path& case_dir) const override { return case_dir; }
-  void release(const CaseSpec&) override {
+  void release_volumes(const CaseSpec&) override {
     calls.emplace_back("release");
     live_.power_off();
   }
-  void end(const fs::path&) override {
+  void end_case(const fs::path&) override {
     calls.emplace_back("end");
-    live_.drop();
+    live_.destroy_cluster();
   }
-  void power_off() override { live_.drop(); }
+  void power_off() override { live_.destroy_cluster(); }
 
   std::vector<std::string> calls;
   bool fails = false;
-  std::function<bool()> before;  ///< if set, get_ready() returns its result
+  std::function<bool()> before;  ///< if set, prepare_for_case() returns its result
 
  private:
   LabContext& lab_;
@@ -112,7 +112,7 @@ TEST(LabContext, NeedsOnlyTheImageOfItsTopology) {
   const StopFd stop;
   LabContext lab(checkout.options(), stop,
                  [](const fs::path&) { return std::make_unique<FakeHypervisor>(); });
-  EXPECT_EQ(lab.plan_of(CaseSpec(), lab.run_dir()).image->flavour, "stack");
+  EXPECT_EQ(lab.cluster_plan_for(CaseSpec(), lab.run_dir()).image->flavour, "stack");
 }
 
 TEST_F(CaseAttemptTest, CaseWithoutFindingsPasses) {
@@ -135,7 +135,7 @@ TEST_F(CaseAttemptTest, LostLibvirtConnectionIsAnInfraError) {
 TEST_F(CaseAttemptTest, WaitThatTimesOutNamesItsStep) {
   const CaseResult result = run([](Lab& lab) {
     lab.step("wait for nothing");
-    lab.wait_until("nothing", 1ms, [] { return Seen{false, "silence"}; });
+    lab.wait_until("nothing", 1ms, [] { return PredicateResult{false, "silence"}; });
   });
   EXPECT_EQ(result.verdict, Verdict::fail);
   EXPECT_EQ(result.failure, FailureClass::timeout);
@@ -250,7 +250,8 @@ TEST_F(CaseAttemptTest, LostDiskPathOfADeadNodeDoesNotExcuseAFailure) {
 
 TEST_F(CaseAttemptTest, InterruptedCaseHasNoVerdict) {
   stop_.raise();
-  const CaseResult result = run([](Lab& lab) { lab.wait_until("the end", 10s, [] { return Seen{}; }); });
+  const CaseResult result =
+      run([](Lab& lab) { lab.wait_until("the end", 10s, [] { return PredicateResult{}; }); });
   EXPECT_EQ(result.verdict, Verdict::skip);
 }
 
@@ -268,7 +269,7 @@ TEST(WorkerTest, InfraErrorIsRetriedOnceInANewDirectory) {
   ASSERT_EQ(result.retry_reasons.size(), 1U);
   EXPECT_THAT(result.retry_reasons[0], HasSubstr("QEMU did not start"));
   EXPECT_EQ(result.dir, "cases/Suite.Name.2");
-  EXPECT_TRUE(worker.can_go_on());
+  EXPECT_TRUE(worker.can_continue());
 }
 
 }  // namespace attempt_test

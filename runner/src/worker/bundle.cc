@@ -11,16 +11,16 @@ namespace {
 using nlohmann::ordered_json;
 
 /// The content of a bundle file, or the reason why it is missing.
-struct Gathered {
+struct BundleFileContent {
   std::string text;
   bool is_text = false;
   uint64_t size = 0;
   std::string missing;
 };
 
-Gathered gather(const BundlePiece& piece) {
-  Gathered out;
-  out.missing = piece.missing;
+BundleFileContent load_bundle_file(const BundleFile& piece) {
+  BundleFileContent out;
+  out.missing = piece.missing_reason;
   if (!out.missing.empty()) return out;
   try {
     if (piece.make) {
@@ -39,11 +39,12 @@ Gathered gather(const BundlePiece& piece) {
 }
 
 std::string size_limit_error(uint64_t size, uint64_t so_far, const BundleLimits& limits) {
-  if (size > limits.piece)
-    return fmt::format("{} MiB exceeds the limit of {} MiB per file", size >> 20, limits.piece >> 20);
-  if (so_far + size > limits.total)
+  if (size > limits.max_file_bytes)
+    return fmt::format("{} MiB exceeds the limit of {} MiB per file", size >> 20,
+                       limits.max_file_bytes >> 20);
+  if (so_far + size > limits.max_total_bytes)
     return fmt::format("{} MiB do not fit: the bundle has {} MiB already, and its limit is {} MiB",
-                       size >> 20, so_far >> 20, limits.total >> 20);
+                       size >> 20, so_far >> 20, limits.max_total_bytes >> 20);
   return {};
 }
 
@@ -58,23 +59,24 @@ std::string open_error(const fs::path& file) {
   }
 }
 
-ordered_json missing_entry(const std::string& name, const std::string& reason) {
+ordered_json missing_file_manifest_entry(const std::string& name, const std::string& reason) {
   return {{"name", name}, {"missing", reason}};
 }
 
-ordered_json write_all(TarWriter& tar, const std::vector<BundlePiece>& pieces, const BundleLimits& limits) {
+ordered_json write_files_to_tar(TarWriter& tar, const std::vector<BundleFile>& pieces,
+                                const BundleLimits& limits) {
   ordered_json out = ordered_json::array();
   uint64_t total = 0;
-  for (const BundlePiece& piece : pieces) {
-    Gathered got = gather(piece);
+  for (const BundleFile& piece : pieces) {
+    BundleFileContent got = load_bundle_file(piece);
     if (got.missing.empty()) got.missing = size_limit_error(got.size, total, limits);
     if (got.missing.empty() && !got.is_text) got.missing = open_error(piece.file);
     if (!got.missing.empty()) {
-      out.push_back(missing_entry(piece.name, got.missing));
+      out.push_back(missing_file_manifest_entry(piece.name, got.missing));
       continue;
     }
     const unsigned mode = piece.name.ends_with(".vmcore") ? 0600 : piece.mode;
-    const Digest digest =
+    const FileDigest digest =
         got.is_text ? tar.add_text(piece.name, got.text, mode) : tar.add_file(piece.name, piece.file, mode);
     total += digest.size;
     out.push_back({{"name", piece.name}, {"size", digest.size}, {"sha256", digest.sha256}});
@@ -84,13 +86,12 @@ ordered_json write_all(TarWriter& tar, const std::vector<BundlePiece>& pieces, c
 
 }  // namespace
 
-ordered_json write_bundle(const fs::path& file, const std::string& top,
-                          const std::vector<BundlePiece>& pieces, ordered_json head,
-                          const BundleLimits& limits) {
+ordered_json write_bundle(const fs::path& file, const std::string& top, const std::vector<BundleFile>& pieces,
+                          ordered_json head, const BundleLimits& limits) {
   const fs::path partial = file.native() + ".part";
   try {
     TarWriter tar(partial, top);
-    head["pieces"] = write_all(tar, pieces, limits);
+    head["pieces"] = write_files_to_tar(tar, pieces, limits);
     tar.add_text(kManifestName, json_text(head, 1) + "\n");
     tar.close();
     fs::rename(partial, file);
@@ -116,7 +117,7 @@ nlohmann::json check_bundle(const fs::path& dir) {
       if (name.is_absolute() || std::find(name.begin(), name.end(), "..") != name.end())
         fail(ErrorKind::input, "{}: lists a file outside the bundle: {}", file.native(), name.native());
       const fs::path path = dir / name;
-      const Digest wanted{piece.at("size").get<uint64_t>(), piece.at("sha256").get<std::string>()};
+      const FileDigest wanted{piece.at("size").get<uint64_t>(), piece.at("sha256").get<std::string>()};
       if (!(digest_of(path) == wanted))
         fail(ErrorKind::input, "{}: modified or damaged: the SHA-256 does not match the manifest",
              path.native());

@@ -29,11 +29,11 @@ namespace {
 
 /// Returns the content of a program, stripped if strip(1) is installed. For the running program `file` is
 /// /proc/PID/exe, which works even if the program was replaced on disk.
-std::string stripped(const fs::path& file, const fs::path& staging) {
+std::string stripped_program_content(const fs::path& file, const fs::path& staging) {
   const fs::path to = staging / "stripped";
   const bool is_stripped =
       !find_program("strip").empty() &&
-      run_program({"strip", "-o", to.native(), file.native()}, Deadline::of_host(60s)).status.ok();
+      run_program({"strip", "-o", to.native(), file.native()}, Deadline::in_host_time(60s)).status.ok();
   std::string out = read_file(is_stripped ? to : file);
   std::error_code ignored;
   fs::remove(to, ignored);
@@ -43,7 +43,7 @@ std::string stripped(const fs::path& file, const fs::path& staging) {
 /// Returns the path of the patch with this file name, as the series file lists it. An unlisted patch is
 /// assumed to be next to the series file.
 fs::path patch_path_in_series(const fs::path& series, const std::string& name) {
-  for (const std::string& line : split_lines(unix_text(read_file_or_empty(series))))
+  for (const std::string& line : split_lines(normalize_user_text(read_file_or_empty(series))))
     if (const fs::path patch = line.substr(0, line.find_first_of(" \t#")); patch.filename() == name)
       return series.parent_path() / patch;
   return series.parent_path() / name;
@@ -55,7 +55,7 @@ class BundleContents {
                  const std::map<std::string, std::string>& missing)
       : source_(source), staging_(staging), missing_(missing) {}
 
-  std::vector<BundlePiece> all() {
+  std::vector<BundleFile> all() {
     text(
         "repro.sh", [] { return repro_script(); }, 0755);
     add_program();
@@ -81,7 +81,7 @@ class BundleContents {
   }
   /// Adds a file that several kernels may share, unless it was added already.
   void add_once(const std::string& name, const fs::path& from) {
-    if (std::none_of(out_.begin(), out_.end(), [&](const BundlePiece& piece) { return piece.name == name; }))
+    if (std::none_of(out_.begin(), out_.end(), [&](const BundleFile& piece) { return piece.name == name; }))
       file(name, from);
   }
   void add_missing(const std::string& name, const std::string& reason) {
@@ -91,11 +91,15 @@ class BundleContents {
   void add_program() {
     const fs::path staging = staging_;
     text(
-        "bin/o2lab", [staging] { return stripped(fmt::format("/proc/{}/exe", ::getpid()), staging); }, 0755);
+        "bin/o2lab",
+        [staging] { return stripped_program_content(fmt::format("/proc/{}/exe", ::getpid()), staging); },
+        0755);
     text(
-        "bin/nbdkit-o2lab-filter.so", [staging] { return stripped(filter_module(), staging); }, 0755);
+        "bin/nbdkit-o2lab-filter.so",
+        [staging] { return stripped_program_content(nbdkit_filter_path(), staging); }, 0755);
     text(
-        "bin/qemu-o2lab-clock.so", [staging] { return stripped(clock_library(), staging); }, 0755);
+        "bin/qemu-o2lab-clock.so", [staging] { return stripped_program_content(clock_library(), staging); },
+        0755);
     for (const fs::path& library : loaded_case_libraries())
       file("bin/cases/" + library.filename().native(), library);
   }
@@ -111,13 +115,13 @@ class BundleContents {
     const fs::path folder = source_.result->suite == kBugSuite ? "bugs" / from.parent_path().filename() : "";
     file(("cases" / folder / from.filename()).native(), script_copy);
     std::string included;
-    for (const ScriptFile& used : files_beside(from, read_file(script_copy))) {
+    for (const ScriptFile& used : files_used_by_script(from, read_file(script_copy))) {
       const fs::path name = "cases" / folder / used.name, path = from.parent_path() / used.name;
-      if (used.missing.empty())
+      if (used.skip_reason.empty())
         out_.push_back({name, path, {}, "", ::access(path.c_str(), X_OK) == 0 ? 0755U : 0644U});
       else
-        add_missing(name, used.missing);
-      if (used.missing.empty()) included += (included.empty() ? "" : ", ") + used.name;
+        add_missing(name, used.skip_reason);
+      if (used.skip_reason.empty()) included += (included.empty() ? "" : ", ") + used.name;
     }
     if (!included.empty())
       fmt::print(stderr,
@@ -216,13 +220,13 @@ class BundleContents {
     std::error_code error;
     for (const fs::directory_entry& entry : fs::directory_iterator(source_.case_dir, error))
       if (entry.is_regular_file()) files.insert(entry.path());
-    std::map<const KernelBuild*, std::shared_ptr<StackLines>> known;
+    std::map<const KernelBuild*, std::shared_ptr<StackTraceSymbolizer>> known;
     const auto lines_of = [&](const std::string& name) {
       const KernelBuild* build = source_.kernel;
       for (const auto& [node, own] : source_.kernels)
         if (name.starts_with(fmt::format("node{}.", node))) build = own;
-      std::shared_ptr<StackLines>& lines = known[build];
-      if (!lines) lines = std::make_shared<StackLines>(build->dir);
+      std::shared_ptr<StackTraceSymbolizer>& lines = known[build];
+      if (!lines) lines = std::make_shared<StackTraceSymbolizer>(build->dir);
       return lines;
     };
     for (const fs::path& path : files) {
@@ -231,7 +235,7 @@ class BundleContents {
       file("case/" + name, path);
       if (path.extension() == ".dmesg" || path.extension() == ".locks")
         text("case/" + name + ".decoded",
-             [path, lines = lines_of(name)] { return lines->decode(read_file(path)); });
+             [path, lines = lines_of(name)] { return lines->add_source_locations(read_file(path)); });
     }
   }
 
@@ -244,7 +248,8 @@ class BundleContents {
         names.push_back(entry.path().filename());
     for (int node = 1; node <= source_.result->nodes; ++node) {
       names.push_back(memory_dump_name(node));
-      if (!fs::exists(source_.case_dir / lock_state_name(node))) names.push_back(lock_state_name(node));
+      if (!fs::exists(source_.case_dir / lock_state_file_name(node)))
+        names.push_back(lock_state_file_name(node));
     }
     for (const auto& [name, reason] : missing_) names.push_back(name);
     std::sort(names.begin(), names.end());
@@ -263,13 +268,13 @@ class BundleContents {
   const BundleSource& source_;
   const fs::path& staging_;
   const std::map<std::string, std::string>& missing_;
-  std::vector<BundlePiece> out_;
+  std::vector<BundleFile> out_;
 };
 
 }  // namespace
 
-std::vector<BundlePiece> bundle_pieces(const BundleSource& source, const fs::path& staging,
-                                       const std::map<std::string, std::string>& missing) {
+std::vector<BundleFile> list_bundle_files(const BundleSource& source, const fs::path& staging,
+                                          const std::map<std::string, std::string>& missing) {
   return BundleContents(source, staging, missing).all();
 }
 

@@ -11,7 +11,7 @@
 
 namespace o2lab {
 
-std::string host_checks(std::string_view script) {
+std::string host_check_script(std::string_view script) {
   return fmt::format(R"sh(if [ ! -e /proc/self/exe ] || [ ! -e /sys/devices ]; then
   echo "{0}: /proc or /sys is not mounted: mount -t proc proc /proc; mount -t sysfs sysfs /sys" >&2
   exit 3
@@ -41,7 +41,7 @@ std::string repro_script() {
 # and with 1 if it does not. Takes the options of `o2lab repro` (--accel, --repeat, --results).
 set -eu
 here=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
-)sh" + host_checks("repro.sh") +
+)sh" + host_check_script("repro.sh") +
          R"sh(export O2LAB_ROOT="$here"
 exec "$here/bin/o2lab" repro "$here" "$@"
 )sh";

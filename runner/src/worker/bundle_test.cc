@@ -17,12 +17,12 @@ using testing::HasSubstr;
 class Bundle : public testing::Test {
  protected:
   Bundle() { write_file(dir_.path() / "a", "content of a"); }
-  ordered_json write(const std::vector<BundlePiece>& pieces, const BundleLimits& limits = {}) const {
+  ordered_json write(const std::vector<BundleFile>& pieces, const BundleLimits& limits = {}) const {
     return write_bundle(file(), "top", pieces, {{"schema", 1}, {"case", "S.N"}}, limits);
   }
   fs::path file() const { return dir_.path() / kBundleName; }
   fs::path extract() const { return extract_tar(file(), dir_.path() / "into"); }
-  BundlePiece a() const { return {"case/a", dir_.path() / "a", {}, "", 0644}; }
+  BundleFile a() const { return {"case/a", dir_.path() / "a", {}, "", 0644}; }
 
   const TemporaryDir dir_{testing::TempDir()};
 };

@@ -29,7 +29,7 @@ struct BundleSource {
   fs::path topology;          ///< the topology's TOML file
   std::vector<Event> events;  ///< the timeline of the case
   fs::path case_dir;
-  nlohmann::ordered_json repro;  ///< how to run the case again: see commands/repro/repro_bundle.cc
+  nlohmann::ordered_json rerun_parameters;  ///< how to run the case again: see commands/repro/repro_bundle.cc
 };
 
 /// Collects the state of a failed case in a bundle (worker/bundle.h), so that it can be run again elsewhere.
@@ -38,48 +38,48 @@ struct BundleSource {
 class CaseBundle {
  public:
   CaseBundle(fs::path run_dir, int limit, EventLog& events)
-      : run_dir_(std::move(run_dir)), limit_(limit), events_(events) {}
+      : run_dir_(std::move(run_dir)), max_bundles_per_run_(limit), events_(events) {}
 
   /// Starts a new attempt at a case. Until the next call, clusters whose log directory is not `cluster_dir`
   /// are ignored. If `wanted` is false, as for an expected failure, nothing is saved.
   void begin(const fs::path& case_dir, const fs::path& cluster_dir, bool wanted = true);
   /// Dumps the memory of all nodes whose QEMU still exists. Injected faults stay active, but the disk
   /// requests that they block are completed.
-  void keep_memory(Cluster& cluster) noexcept;
+  void save_memory(Cluster& cluster) noexcept;
   /// Saves the metadata of each volume with o2image(8). The nodes must be off.
-  void keep_volumes(Cluster& cluster) noexcept;
+  void save_volumes(Cluster& cluster) noexcept;
   /// Records files below case/ that could not be collected. `pieces` maps each name to the reason.
-  void lacks(Cluster& cluster, const std::map<std::string, std::string>& pieces);
+  void record_missing(Cluster& cluster, const std::map<std::string, std::string>& pieces);
   /// Discards the memory dumps, volume images and other files collected for the bundle.
-  void drop() noexcept;
+  void discard_collected_files() noexcept;
   /// Writes the bundle and lists it in `result`. If there is none, prints the reason to stderr.
-  void leave(const BundleSource& source, CaseResult& result) noexcept;
+  void finish(const BundleSource& source, CaseResult& result) noexcept;
 
  private:
   /// Returns true if this failure is within the run's bundle limit, and then creates the staging directory
   /// next to the run directories. The staging directory of a killed process is deleted when the next one is
   /// created.
-  bool claim();
-  const fs::path& staging() const { return staging_->path(); }
+  bool reserve_bundle_slot();
+  const fs::path& staging_dir() const { return staging_->path(); }
   void write(const BundleSource& source, CaseResult& result);
 
   const fs::path run_dir_;
-  const int limit_;
+  const int max_bundles_per_run_;
   EventLog& events_;
   fs::path case_dir_, cluster_dir_;
   std::optional<TemporaryDir> staging_;  ///< holds the collected files; unset if no bundle is due
-  bool refused_ = false;
-  std::map<std::string, std::string> missing_;  ///< the reason for each missing file, by name
+  bool skip_bundle_ = false;
+  std::map<std::string, std::string> missing_file_reasons_;  ///< the reason for each missing file, by name
 };
 
 /// Returns all files of a bundle, from `staging` and `source`. `missing` maps the names of unavailable files
 /// to the reasons.
-std::vector<BundlePiece> bundle_pieces(const BundleSource& source, const fs::path& staging,
-                                       const std::map<std::string, std::string>& missing);
+std::vector<BundleFile> list_bundle_files(const BundleSource& source, const fs::path& staging,
+                                          const std::map<std::string, std::string>& missing);
 
 /// Returns shell code that checks the host's prerequisites. If one is missing, the code prints the remedy,
 /// prefixed with the name `script`, and exits with 3.
-std::string host_checks(std::string_view script);
+std::string host_check_script(std::string_view script);
 
 /// Returns the text of a bundle's repro.sh. The script checks for missing Debian packages and then runs the
 /// bundled program.

@@ -73,8 +73,8 @@ class CaseBundleOfARun : public testing::Test {
     source.topology = path("lab/two-node.toml");
     source.events.push_back(Event{Clock::now(), 1, "case", "started"});
     source.case_dir = case_dir;
-    source.repro = {{"case", "Suite." + name}};
-    bundle.leave(source, result_);
+    source.rerun_parameters = {{"case", "Suite." + name}};
+    bundle.finish(source, result_);
     EXPECT_FALSE(fs::is_symlink(case_dir / "bundle.part"));
     const fs::path staging = dir_.path() / ".bundles";
     EXPECT_TRUE(!fs::exists(staging) || fs::is_empty(staging));
@@ -165,7 +165,7 @@ TEST_F(CaseBundleOfARun, TopDirectoryIncludesTheSeriesPrefix) {
   source.topology = path("lab/two-node.toml");
   source.case_dir = case_dir;
   bundle.begin(case_dir, path("cases/nodes.Suite.One"));
-  bundle.leave(source, result_);
+  bundle.finish(source, result_);
   const fs::path top = extract_tar(case_dir / kBundleName, path("into"));
   EXPECT_EQ(top.filename(), "Suite.One_05-20261123T000000Z-abcd");
 }

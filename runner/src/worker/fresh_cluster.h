@@ -18,19 +18,19 @@ class FreshCluster : public ClusterSource {
 
   /// Finds the checkpoint for this case, or creates the checkpoint if there is none. Creating one takes as
   /// long as starting the cluster.
-  bool get_ready(const CaseSpec& spec) override;
+  bool prepare_for_case(const CaseSpec& spec) override;
   std::string bring_up(const CaseSpec& spec, const fs::path& case_dir, uint64_t seed) override;
   /// Brings the cluster to the state in which the case starts, without the random delays that bring_up() adds
   /// when it resumes restored nodes.
-  std::string bring_up_as_saved(const CaseSpec& spec, const fs::path& dir);
+  std::string bring_up_without_delays(const CaseSpec& spec, const fs::path& dir);
   fs::path log_dir(const fs::path& case_dir) const override { return case_dir; }
-  void release(const CaseSpec&) override { live_.power_off(); }
-  void end(const fs::path& case_dir) override;
-  void power_off() override { live_.drop(); }
+  void release_volumes(const CaseSpec&) override { live_cluster_.power_off(); }
+  void end_case(const fs::path& case_dir) override;
+  void power_off() override { live_cluster_.destroy_cluster(); }
 
  private:
-  std::optional<CheckpointStore::Found> find_or_make(const CaseSpec& spec);
-  void make(const CaseSpec& spec, const nlohmann::json& inputs, CheckpointStore::Making writer);
+  std::optional<CheckpointStore::Found> find_or_make_checkpoint(const CaseSpec& spec);
+  void make_checkpoint(const CaseSpec& spec, const nlohmann::json& inputs, CheckpointStore::Writer writer);
   std::string bring_up(const CaseSpec& spec, const fs::path& dir, std::optional<uint64_t> delay_seed);
   /// Restores the nodes from a checkpoint. Returns false if the checkpoint is unusable; the nodes are then
   /// off, and their recorded deaths and kernel reports are discarded.
@@ -38,12 +38,12 @@ class FreshCluster : public ClusterSource {
   void report_no_checkpoint(const std::string& reason);
 
   LabContext& lab_;
-  LiveCluster& live_;
+  LiveCluster& live_cluster_;
   CaseEvidence& evidence_;
-  CheckpointStore store_;
-  std::optional<CheckpointStore::Found> found_;  ///< the checkpoint for the next bring_up()
-  fs::path failed_consoles_;                     ///< console logs of a failed checkpoint creation
-  bool reported_no_checkpoint_ = false;          ///< the "no checkpoint" warning has been printed
+  CheckpointStore checkpoint_store_;
+  std::optional<CheckpointStore::Found> next_checkpoint_;  ///< the checkpoint for the next bring_up()
+  fs::path failed_checkpoint_logs_;                        ///< console logs of a failed checkpoint creation
+  bool reported_no_checkpoint_ = false;                    ///< the "no checkpoint" warning has been printed
 };
 
 }  // namespace o2lab

@@ -15,7 +15,7 @@ namespace {
 
 /// Returns the value in the first line of `file` that starts with `key`, without surrounding spaces and
 /// quotes.
-std::string value_of(const char* file, const std::string& key, char separator) {
+std::string read_key_from_file(const char* file, const std::string& key, char separator) {
   std::ifstream in(file);
   for (std::string line; std::getline(in, line);) {
     if (line.rfind(key, 0) != 0) continue;
@@ -31,14 +31,14 @@ std::map<std::string, std::string> host_info() {
   ::uname(&name);
   return {{"name", name.nodename},
           {"kernel", name.release},
-          {"os", value_of("/etc/os-release", "PRETTY_NAME", '=')},
-          {"cpu", value_of("/proc/cpuinfo", "model name", ':')},
+          {"os", read_key_from_file("/etc/os-release", "PRETTY_NAME", '=')},
+          {"cpu", read_key_from_file("/proc/cpuinfo", "model name", ':')},
           {"cpus", std::to_string(::sysconf(_SC_NPROCESSORS_ONLN))},
-          {"memory", value_of("/proc/meminfo", "MemTotal", ':')}};
+          {"memory", read_key_from_file("/proc/meminfo", "MemTotal", ':')}};
 }
 
-uint64_t host_memory(const std::string& key) {
-  return std::strtoull(value_of("/proc/meminfo", key, ':').c_str(), nullptr, 10) << 10;
+uint64_t meminfo_bytes(const std::string& key) {
+  return std::strtoull(read_key_from_file("/proc/meminfo", key, ':').c_str(), nullptr, 10) << 10;
 }
 
 double load_per_cpu() {

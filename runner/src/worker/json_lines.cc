@@ -14,7 +14,7 @@ using nlohmann::json;
 
 bool JsonLines::send(const json& message) const {
   const std::string text = json_text(message) + "\n";
-  const std::lock_guard lock(sending_);
+  const std::lock_guard lock(send_mutex_);
   for (size_t sent = 0; sent < text.size();) {
     const ssize_t n = ::send(fd_, text.data() + sent, text.size() - sent, MSG_NOSIGNAL);
     if (n < 0 && errno == EINTR) continue;
@@ -24,7 +24,7 @@ bool JsonLines::send(const json& message) const {
   return true;
 }
 
-bool JsonLines::fill() {
+bool JsonLines::read_more() {
   std::array<char, 65536> bytes{};
   ssize_t n = 0;
   do n = ::recv(fd_, bytes.data(), bytes.size(), 0);
@@ -34,7 +34,7 @@ bool JsonLines::fill() {
   return true;
 }
 
-std::optional<json> JsonLines::next() {
+std::optional<json> JsonLines::next_message() {
   for (size_t end = buffer_.find('\n'); end != std::string::npos; end = buffer_.find('\n')) {
     json message = json::parse(buffer_.substr(0, end), nullptr, false);
     buffer_.erase(0, end + 1);

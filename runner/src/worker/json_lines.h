@@ -23,14 +23,14 @@ class JsonLines {
   /// Returns false if the other side has closed the connection. Thread-safe.
   bool send(const nlohmann::json& message) const;
   /// Waits for data and reads it; returns false at the end of the stream.
-  bool fill();
+  bool read_more();
   /// Returns the next complete message; empty if there is none yet. Skips lines that are not JSON.
-  std::optional<nlohmann::json> next();
+  std::optional<nlohmann::json> next_message();
 
  private:
   int fd_;
   std::string buffer_;
-  mutable std::mutex sending_;
+  mutable std::mutex send_mutex_;
 };
 
 }  // namespace o2lab

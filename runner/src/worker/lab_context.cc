@@ -16,7 +16,7 @@ namespace o2lab {
 
 namespace {
 
-constexpr uint64_t kNearlyFull = 4 << 20;
+constexpr uint64_t kMinFreeDiskBytes = 4 << 20;
 
 void make_dir(const fs::path& dir) {
   std::error_code error;
@@ -24,7 +24,7 @@ void make_dir(const fs::path& dir) {
   if (error) fail(ErrorKind::environment, "{}: cannot be created: {}", dir.native(), error.message());
 }
 
-FailureClass class_of(const Error& error) {
+FailureClass failure_class_of_error(const Error& error) {
   switch (error.kind()) {
     case ErrorKind::kernel:
     case ErrorKind::node_gone:
@@ -65,11 +65,12 @@ LabContext::LabContext(const RunOptions& options, const StopFd& stop, const Make
   const ImageBuild& first_image = image(has_default ? "default" : find_topology(options.topology).image);
   const ResolvedAccel accel = resolve(options.accel);
   accel_ = accel.accel;
-  if (!accel.notice.empty() && options.lab <= 1) fmt::print(stderr, "o2lab: {}\n", accel.notice);
+  if (!accel.notice.empty() && options.lab_number_in_run <= 1)
+    fmt::print(stderr, "o2lab: {}\n", accel.notice);
 
-  run_dir_ = options.results / result_.id;
+  run_dir_ = options.results_dir / result_.id;
   make_dir(run_dir_ / "cases");
-  if (options.lab <= 1) link_latest(options.results, result_.id);
+  if (options.lab_number_in_run <= 1) update_latest_run_link(options.results_dir, result_.id);
   runtime_dir_ = make_runtime_dir();
   leftovers_ = std::make_unique<LeftoverRecord>(id(), runtime_dir_);
   events_ = std::make_unique<EventLog>(events_file());
@@ -85,16 +86,16 @@ LabContext::LabContext(const RunOptions& options, const StopFd& stop, const Make
   write_file(runtime_dir_ / "hosts", hosts);
 
   readers_ = std::make_unique<ReaderLoop>();
-  hypervisor_ = make ? make(runtime_dir_) : make_libvirt_hypervisor({options.connect, runtime_dir_, {}});
-  usual_pace_ = options.clock.value_or(default_pace(accel_, options.connect));
-  set_clock(usual_pace_);
+  hypervisor_ = make ? make(runtime_dir_) : make_libvirt_hypervisor({options.libvirt_uri, runtime_dir_, {}});
+  default_clock_speed_ = options.clock.value_or(default_clock_speed(accel_, options.libvirt_uri));
+  set_clock(default_clock_speed_);
   hypervisor_->on_event([this](const DomainEvent& event) {
     const std::lock_guard lock(listener_mutex_);
     if (domain_listener_) domain_listener_(event);
   });
   result_.host = host_info();
   result_.host["hypervisor"] = hypervisor_->version();
-  if (!usual_pace_.real()) result_.host["clock"] = text_of(usual_pace_);
+  if (!default_clock_speed_.is_real_time()) result_.host["clock"] = text_of(default_clock_speed_);
   result_.kernel = kernel_info(build);
   result_.image_hash = first_image.info.value("hash", "");
   result_.accel = name_of(accel_);
@@ -113,19 +114,22 @@ void LabContext::on_domain_event(Hypervisor::Listener listener) {
   domain_listener_ = std::move(listener);
 }
 
-void LabContext::set_clock(const Pace& wanted) {
-  const Pace pace = fitted(wanted, accel_, load_per_cpu());
-  if (pace == std::exchange(pace_, pace)) return;
+void LabContext::set_clock(const ClockSpeed& wanted) {
+  const ClockSpeed pace = speed_for_accel(wanted, accel_, load_per_cpu());
+  if (pace == std::exchange(clock_speed_, pace)) return;
   clock_.reset();
-  clock_ = make_lab_clock(runtime_dir_ / "clock", pace, accel_, options_.connect);
+  clock_ = make_lab_clock(runtime_dir_ / "clock", pace, accel_, options_.libvirt_uri);
 }
 
 std::string LabContext::id() const {
-  return options_.lab == 0 ? result_.id : fmt::format("{}-{}", result_.id, options_.lab);
+  return options_.lab_number_in_run == 0 ? result_.id
+                                         : fmt::format("{}-{}", result_.id, options_.lab_number_in_run);
 }
 
 fs::path LabContext::events_file() const {
-  return run_dir_ / (options_.lab == 0 ? "events.jsonl" : fmt::format("events-{}.jsonl", options_.lab));
+  return run_dir_ / (options_.lab_number_in_run == 0
+                         ? "events.jsonl"
+                         : fmt::format("events-{}.jsonl", options_.lab_number_in_run));
 }
 
 const KernelBuild& LabContext::kernel(const std::string& flavour) {
@@ -146,12 +150,12 @@ Topology LabContext::topology_for(const CaseSpec& spec) const {
   return topology_of_case(spec, options_.topology);
 }
 
-ClusterPlan LabContext::plan_of(const CaseSpec& spec, const fs::path& log_dir, bool record) {
+ClusterPlan LabContext::cluster_plan_for(const CaseSpec& spec, const fs::path& log_dir, bool record) {
   ClusterPlan plan;
   plan.topology = topology_for(spec);
   plan.nodes = spec.nodes;
   plan.volumes = std::max(spec.volumes, 1);
-  plan.kernel = &kernel(flavour_in(spec, options_.flavour));
+  plan.kernel = &kernel(effective_flavour(spec, options_.flavour));
   for (const auto& [node, flavour] : kernels_in(spec, plan.topology, options_.flavour))
     plan.kernels[node] = &kernel(flavour);
   plan.image = &image(plan.topology.image);
@@ -167,19 +171,19 @@ ClusterPlan LabContext::plan_of(const CaseSpec& spec, const fs::path& log_dir, b
   return plan;
 }
 
-void LabContext::check_space() {
-  if (unusable_reason_.empty() && free_bytes(run_dir_) < kNearlyFull)
+void LabContext::check_free_disk_space() {
+  if (unusable_reason_.empty() && free_bytes(run_dir_) < kMinFreeDiskBytes)
     unusable_reason_ = fmt::format(
         "{}: no space is left for the results: free some, or choose another directory with --results",
         run_dir_.native());
 }
 
-void LabContext::record(const Error& error, CaseRecord& record) {
+void LabContext::record_error(const Error& error, CaseRecord& record) {
   if (stop_.raised()) record.mark_interrupted();
   // The case's record already has the kernel report or node death. The error from the wait that it aborted
   // would only repeat it.
   if (error.kind() == ErrorKind::kernel && record.failed()) return;
-  record.fail(class_of(error), error.what());
+  record.fail(failure_class_of_error(error), error.what());
   if (error.kind() == ErrorKind::environment) unusable_reason_ = error.what();
 }
 

@@ -53,7 +53,7 @@ class LabContext {
   /// Sets the listener for domain events, which is called on a thread of the hypervisor. An empty listener
   /// removes the old one, which is not called after this function returns.
   void on_domain_event(Hypervisor::Listener listener);
-  LeftoverRecord* leftovers() { return leftovers_.get(); }
+  LeftoverRecord* leftover_record() { return leftovers_.get(); }
   const RunKeys& keys() const { return keys_; }
   Accel accel() const { return accel_; }
   NodeServices services() { return {events_.get(), &hub_, hypervisor_.get(), readers_.get(), &keys_}; }
@@ -63,25 +63,25 @@ class LabContext {
   Topology topology_for(const CaseSpec& spec) const;
   /// Returns the plan of the cluster that the case needs. `record` enables the recording of network frames,
   /// disk requests and trace events.
-  ClusterPlan plan_of(const CaseSpec& spec, const fs::path& log_dir, bool record = true);
+  ClusterPlan cluster_plan_for(const CaseSpec& spec, const fs::path& log_dir, bool record = true);
 
   /// Returns the default speed of the lab clock, which a case can override.
-  const Pace& usual_pace() const { return usual_pace_; }
+  const ClockSpeed& default_clock_pace() const { return default_clock_speed_; }
   /// Sets the speed of the lab clock for the next cluster. No cluster may be running.
-  void set_clock(const Pace& wanted);
+  void set_clock(const ClockSpeed& wanted);
   /// Returns the lab clock, or null if the nodes use the host's clock.
   const LabClock* clock() const { return clock_.get(); }
   /// Returns the real time that has passed since this object was created.
-  Duration on_the_wall() const { return HostClock::now() - created_at_; }
+  Duration wall_time_elapsed() const { return HostClock::now() - created_at_; }
 
   bool interrupted() const { return stop_.raised(); }
   /// Returns the host problem that prevents further cases from running, or an empty string if there is none.
-  const std::string& broken() const { return unusable_reason_; }
+  const std::string& unusable_reason() const { return unusable_reason_; }
   /// Marks the lab as unusable if the disk is nearly full. A full disk causes all kinds of failures that must
   /// not be blamed on the kernel.
-  void check_space();
+  void check_free_disk_space();
   /// Adds an error to the record of the running case. An error of ErrorKind::environment also ends the run.
-  void record(const Error& error, CaseRecord& record);
+  void record_error(const Error& error, CaseRecord& record);
 
  private:
   const RunOptions options_;
@@ -94,8 +94,8 @@ class LabContext {
   WaitHub hub_;
   Accel accel_ = Accel::tcg;
   std::unique_ptr<LabClock> clock_;
-  Pace usual_pace_;
-  Pace pace_;  ///< the speed of clock_
+  ClockSpeed default_clock_speed_;
+  ClockSpeed clock_speed_;  ///< the speed of clock_
   std::vector<std::unique_ptr<ImageBuild>> images_;
   std::vector<std::unique_ptr<KernelBuild>> kernels_;
   RunKeys keys_;

@@ -15,8 +15,8 @@ namespace o2lab {
 
 namespace {
 
-constexpr const char* kName = "control";
-constexpr int kTickMs = 100;  ///< the poll interval for expiring timed faults
+constexpr const char* kControlSocketName = "control";
+constexpr int kFaultExpiryPollMs = 100;  ///< the poll interval for expiring timed faults
 
 }  // namespace
 
@@ -24,8 +24,8 @@ LabControl::LabControl(const fs::path& runtime_dir, Lab& lab, std::function<void
                        bool remount)
     : faults_(lab, remount),
       before_request_(std::move(before_request)),
-      file_(runtime_dir / kName),
-      socket_(listen_unix(file_)) {
+      socket_path_(runtime_dir / kControlSocketName),
+      socket_(listen_unix(socket_path_)) {
   thread_ = std::thread([this] { serve(); });
 }
 
@@ -33,15 +33,15 @@ LabControl::~LabControl() {
   stop_.raise();
   thread_.join();
   std::error_code ignored;
-  fs::remove(file_, ignored);
+  fs::remove(socket_path_, ignored);
 }
 
 void LabControl::serve() {
   while (!stop_.raised()) {
     std::array<pollfd, 2> wake{{{socket_.get(), POLLIN, 0}, {stop_.get(), POLLIN, 0}}};
-    ::poll(wake.data(), wake.size(), kTickMs);
+    ::poll(wake.data(), wake.size(), kFaultExpiryPollMs);
     try {
-      faults_.end_expired();
+      faults_.end_expired_faults();
     } catch (const std::exception&) {
       // Ending an expired fault has failed. The error is recorded in the timeline, and the next fault request
       // will run into it too.
@@ -50,19 +50,19 @@ void LabControl::serve() {
     if (!peer) continue;
     JsonLines lines(peer.get());
     std::optional<nlohmann::json> request;
-    while (!request && lines.fill()) request = lines.next();
-    if (request) lines.send(answer(*request));
+    while (!request && lines.read_more()) request = lines.next_message();
+    if (request) lines.send(handle_fault_request(*request));
   }
 }
 
-nlohmann::json LabControl::answer(const nlohmann::json& request) {
+nlohmann::json LabControl::handle_fault_request(const nlohmann::json& request) {
   try {
     if (before_request_) before_request_();
-    const Caller caller{request.value("program", "o2lab"), request.value("lab", "")};
+    const UserInvocation caller{request.value("program", "o2lab"), request.value("lab", "")};
     if (request.contains("fault"))
-      return {{"lines", {faults_.begin(request["fault"].get<FaultRequest>(), caller)}}};
+      return {{"lines", {faults_.inject_fault(request["fault"].get<FaultRequest>(), caller)}}};
     if (request.contains("heal")) return {{"lines", faults_.heal(request["heal"].get<int>(), caller)}};
-    return {{"lines", faults_.held(caller)}};
+    return {{"lines", faults_.list_active(caller)}};
   } catch (const Error& error) {
     return {{"error", error.what()}, {"kind", error.kind()}};
   } catch (const std::exception& error) {
@@ -70,18 +70,18 @@ nlohmann::json LabControl::answer(const nlohmann::json& request) {
   }
 }
 
-std::vector<std::string> ask_lab(const fs::path& runtime_dir, const nlohmann::json& request) {
+std::vector<std::string> send_lab_request(const fs::path& runtime_dir, const nlohmann::json& request) {
   std::error_code error;
-  if (!fs::exists(runtime_dir / kName, error))
+  if (!fs::exists(runtime_dir / kControlSocketName, error))
     fail(
         ErrorKind::input,
         "this lab is running a case and does not accept manual faults: use a lab started with `{} up` or held by --keep",
-        typed_program());
-  const UniqueFd socket = connect_unix(runtime_dir / kName);
+        invoked_program_name());
+  const UniqueFd socket = connect_unix(runtime_dir / kControlSocketName);
   JsonLines lines(socket.get());
   lines.send(request);
   std::optional<nlohmann::json> answer;
-  while (!answer && lines.fill()) answer = lines.next();
+  while (!answer && lines.read_more()) answer = lines.next_message();
   if (!answer) fail(ErrorKind::infra, "the lab exited before it replied");
   if (answer->contains("error"))
     throw Error(answer->value("kind", ErrorKind::infra), answer->value("error", ""));

@@ -27,11 +27,11 @@ class LabControl {
 
  private:
   void serve();
-  nlohmann::json answer(const nlohmann::json& request);
+  nlohmann::json handle_fault_request(const nlohmann::json& request);
 
   ManualFaults faults_;
   const std::function<void()> before_request_;
-  const fs::path file_;
+  const fs::path socket_path_;
   UniqueFd socket_;
   StopFd stop_;
   std::thread thread_;
@@ -39,6 +39,6 @@ class LabControl {
 
 /// Sends a request to the lab with this runtime directory. Returns the lines of the reply, or throws the
 /// error in it. Throws ErrorKind::input if the lab has no control socket, as while it runs a C++ case.
-std::vector<std::string> ask_lab(const fs::path& runtime_dir, const nlohmann::json& request);
+std::vector<std::string> send_lab_request(const fs::path& runtime_dir, const nlohmann::json& request);
 
 }  // namespace o2lab

@@ -25,22 +25,22 @@ struct LabRecord {
   /// The worker's supervisor process, set by PublishedLab. Once it has exited, no process of the lab is left.
   pid_t supervisor = 0;
   unsigned long long supervisor_start_time = 0;
-  std::string started;   ///< wall clock time at which the lab started
-  std::string what;      ///< such as "up three-node" or "run Fencing.DiskHung"
-  std::string kernel;    ///< kernel name and description; empty in older records
-  std::string cluster;   ///< one line with the cluster's settings; empty in older records
-  bool by_hand = false;  ///< started by `o2lab up`, so `o2lab down` may end it
-  bool kept = false;     ///< a case has failed, and the nodes stay up for inspection (--keep)
-  fs::path repository;   ///< checkout of the lab; empty if an older o2lab wrote the record
-  fs::path events;       ///< the file with the lab's timeline
+  std::string started_wall_time;    ///< wall clock time at which the lab started
+  std::string activity;             ///< such as "up three-node" or "run Fencing.DiskHung"
+  std::string kernel;               ///< kernel name and description; empty in older records
+  std::string cluster_description;  ///< one line with the cluster's settings; empty in older records
+  bool manual = false;              ///< started by `o2lab up`, so `o2lab down` may end it
+  bool kept_after_failure = false;  ///< a case has failed, and the nodes stay up for inspection (--keep)
+  fs::path repository;              ///< checkout of the lab; empty if an older o2lab wrote the record
+  fs::path timeline_file;           ///< the file with the lab's timeline
   fs::path run_dir;
-  fs::path user_key;
-  std::string host_public;
+  fs::path ssh_user_key_file;
+  std::string ssh_host_public_key;
   std::vector<NodeEntry> nodes;
 };
 
 /// Returns the lines about the lab's kernel and cluster settings that `o2lab up` and `o2lab status` print.
-std::string setup_of_lab(const LabRecord& lab);
+std::string describe_lab_setup(const LabRecord& lab);
 
 /// Registers a lab: the constructor writes the record atomically, and the destructor deletes it.
 class PublishedLab {
@@ -51,7 +51,7 @@ class PublishedLab {
   PublishedLab& operator=(const PublishedLab&) = delete;
 
  private:
-  fs::path file_;
+  fs::path record_file_;
 };
 
 /// Returns the labs whose worker is alive, oldest first, and deletes the records of dead workers.
@@ -62,9 +62,9 @@ std::vector<LabRecord> running_labs();
 LabRecord find_lab(const std::string& id, const fs::path& repository);
 /// Finds a running lab for commands that only inspect nodes. If `id` is empty and this checkout has exactly
 /// one lab, that lab is chosen even while it runs a case. Otherwise the rules of find_lab() apply.
-LabRecord lab_to_enter(const std::string& id, const fs::path& repository);
+LabRecord find_lab_to_inspect(const std::string& id, const fs::path& repository);
 /// Returns whether the lab belongs to this checkout. A record without a checkout matches any.
-bool is_of(const LabRecord& lab, const fs::path& repository);
+bool belongs_to_checkout(const LabRecord& lab, const fs::path& repository);
 /// Finds a node by "node2" or "2"; throws ErrorKind::input if the lab has no such node.
 LabRecord::NodeEntry find_node(const LabRecord& lab, const std::string& name);
 /// Writes a configuration file for ssh(1), scp(1) and similar programs, with the nodes as hosts node1, node2,

@@ -30,28 +30,29 @@ void save_coverage(Cluster& cluster, const fs::path& case_dir) {
 }  // namespace
 
 LiveCluster::LiveCluster(LabContext& lab, CaseEvidence& evidence) : lab_(lab), evidence_(evidence) {
-  lab_.on_domain_event([this](const DomainEvent& event) { domain_event(event); });
-  interrupts_.push_back(lab_.hub().add_interrupt([this]() -> std::optional<Error> {
+  lab_.on_domain_event([this](const DomainEvent& event) { handle_domain_event(event); });
+  wait_interrupt_guards_.push_back(lab_.hub().add_interrupt([this]() -> std::optional<Error> {
     if (lab_.interrupted()) return Error(ErrorKind::infra, "interrupted");
     if (cluster_)
       for (Node* node : cluster_->nodes()) node->flush_reports();
     return evidence_.record.interrupt_error();
   }));
-  interrupts_.push_back(lab_.hub().add_interrupt([this]() -> std::optional<Error> {
-    if (auto complaint = evidence_.oracle.complaint()) return Error(ErrorKind::check, *complaint);
+  wait_interrupt_guards_.push_back(lab_.hub().add_interrupt([this]() -> std::optional<Error> {
+    if (auto complaint = evidence_.oracle.first_violation()) return Error(ErrorKind::check, *complaint);
     return std::nullopt;
   }));
 }
 
 LiveCluster::~LiveCluster() {
-  drop();
+  destroy_cluster();
   lab_.on_domain_event({});
 }
 
-void LiveCluster::make(const ClusterPlan& plan) {
-  drop();
-  if (const std::string error = stack_lacks(plan); !error.empty()) fail(ErrorKind::environment, "{}", error);
-  cluster_ = std::make_unique<Cluster>(lab_.services(), plan, lab_.leftovers());
+void LiveCluster::create_cluster(const ClusterPlan& plan) {
+  destroy_cluster();
+  if (const std::string error = stack_requirements_error(plan); !error.empty())
+    fail(ErrorKind::environment, "{}", error);
+  cluster_ = std::make_unique<Cluster>(lab_.services(), plan, lab_.leftover_record());
   o2cb_ = std::make_unique<O2cb>(*cluster_, lab_.hub());
   if (plan.record) cluster_->network().start_capture(plan.log_dir / "network.pcapng");
   std::function<std::vector<SbdMessage>()> messages;
@@ -62,9 +63,10 @@ void LiveCluster::make(const ClusterPlan& plan) {
     };
   const std::lock_guard lock(domains_mutex_);
   for (Node* node : cluster_->nodes()) {
-    node->on_gone(
-        [this, node, messages](const NodeGone& gone) { return node_gone(gone, node->asked_at(), messages); });
-    domains_.push_back(node);
+    node->on_gone([this, node, messages](const NodeGone& gone) {
+      return record_node_death(gone, node->power_on_time(), messages);
+    });
+    nodes_for_domain_events_.push_back(node);
     node->on_report([this](int number, const KernelReport& report) {
       evidence_.record.report(number, report);
       lab_.hub().notify();
@@ -72,15 +74,15 @@ void LiveCluster::make(const ClusterPlan& plan) {
   }
 }
 
-std::map<int, HeartbeatRegion> LiveCluster::regions() const {
+std::map<int, HeartbeatRegion> LiveCluster::heartbeat_regions() const {
   return o2cb_ ? o2cb_->known_regions() : std::map<int, HeartbeatRegion>();
 }
 
-void LiveCluster::reset_o2cb() {
+void LiveCluster::reset_o2cb_cache() {
   o2cb_ = std::make_unique<O2cb>(*cluster_, lab_.hub());
 }
 
-void LiveCluster::prepare(const CaseSpec& spec) {
+void LiveCluster::boot_to_ready_state(const CaseSpec& spec) {
   CaseRecord& record = evidence_.record;
   const std::vector<Node*> nodes = cluster_->nodes();
   record.set_step("boot");
@@ -98,19 +100,19 @@ void LiveCluster::publish(const CaseSpec& spec, bool kept) {
   LabRecord record;
   record.id = lab_.id();
   record.pid = ::getpid();
-  record.start_time = start_time_of(record.pid);
-  record.started = wall_time(Clock::now());
-  record.what = spec.manual ? "up " + spec.name : "run " + spec.suite + "." + spec.name;
+  record.start_time = process_start_ticks(record.pid);
+  record.started_wall_time = wall_time(Clock::now());
+  record.activity = spec.manual ? "up " + spec.name : "run " + spec.suite + "." + spec.name;
   const ClusterPlan& plan = cluster_->plan();
   record.kernel = kernel_label(plan.kernel->flavour, describe(*plan.kernel, plan.kernels));
-  record.cluster = cluster_settings(plan.topology, plan.nodes).setup();
-  record.by_hand = spec.manual;
-  record.kept = kept;
+  record.cluster_description = cluster_settings(plan.topology, plan.nodes).setup();
+  record.manual = spec.manual;
+  record.kept_after_failure = kept;
   record.repository = fs::absolute(lab_.options().repository);
-  record.events = lab_.events_file();
+  record.timeline_file = lab_.events_file();
   record.run_dir = lab_.run_dir();
-  record.user_key = lab_.runtime_dir() / "user_key";
-  record.host_public = lab_.keys().host_public;
+  record.ssh_user_key_file = lab_.runtime_dir() / "user_key";
+  record.ssh_host_public_key = lab_.keys().host_public;
   for (const Node* node : cluster_->nodes()) record.nodes.push_back({node->number(), node->ssh_port()});
   published_.reset();  // otherwise its destructor would delete the new record
   published_ = std::make_unique<PublishedLab>(record);
@@ -122,7 +124,7 @@ void LiveCluster::power_off() {
     cluster_->heal();
     save_coverage(*cluster_, cluster_->plan().log_dir);
   } catch (const Error& error) {
-    lab_.record(error, evidence_.record);
+    lab_.record_error(error, evidence_.record);
   }
   try {
     const std::vector<Node*> running = cluster_->running_nodes();
@@ -135,18 +137,18 @@ void LiveCluster::power_off() {
     on_each(running, [](Node& node) { node.power_off(); });
     cluster_->network().stop_capture();
   } catch (const Error& error) {
-    lab_.record(error, evidence_.record);
+    lab_.record_error(error, evidence_.record);
   }
 }
 
-void LiveCluster::drop() {
+void LiveCluster::destroy_cluster() {
   published_.reset();
   if (!cluster_) return;
   {
     const std::lock_guard lock(domains_mutex_);
-    domains_.clear();
+    nodes_for_domain_events_.clear();
   }
-  qemu_cpu_ += cluster_->cpu_time();
+  earlier_qemu_cpu_time_ += cluster_->cpu_time();
   o2cb_.reset();
   cluster_.reset();
 }
@@ -154,29 +156,29 @@ void LiveCluster::drop() {
 std::vector<SbdMessage> LiveCluster::sbd_messages_so_far(const fs::path& dir, int nodes, int volumes) {
   try {
     std::vector<std::string> gaps;
-    return sbd_messages(read_disk_record(dir, nodes, volumes, gaps));
+    return sbd_messages(read_disk_request_logs(dir, nodes, volumes, gaps));
   } catch (const Error& error) {
     // The cause of death is then derived from the node's console alone. The audits report the same error.
-    lab_.events().add(0, event_type::kRecordUnreadable, {{"error", error.what()}});
+    lab_.events().add(0, event_type::kDiskLogUnreadable, {{"error", error.what()}});
     return {};
   }
 }
 
-bool LiveCluster::node_gone(const NodeGone& gone, TimePoint since,
-                            const std::function<std::vector<SbdMessage>()>& messages) {
-  const Death death = messages ? death_of(gone, since, messages) : death_of(gone);
+bool LiveCluster::record_node_death(const NodeGone& gone, TimePoint since,
+                                    const std::function<std::vector<SbdMessage>()>& messages) {
+  const Death death = messages ? classify_node_death(gone, since, messages) : classify_node_death(gone);
   evidence_.oracle.death(death);
   lab_.events().add(Event{
       death.at, death.node, "judge", "death", {{"cause", name_of(death.cause)}, {"detail", death.detail}}});
   lab_.hub().notify();
-  return evidence_.oracle.complaint().has_value();
+  return evidence_.oracle.first_violation().has_value();
 }
 
-void LiveCluster::domain_event(const DomainEvent& event) {
+void LiveCluster::handle_domain_event(const DomainEvent& event) {
   const std::lock_guard lock(domains_mutex_);
-  const auto found = std::find_if(domains_.begin(), domains_.end(),
+  const auto found = std::find_if(nodes_for_domain_events_.begin(), nodes_for_domain_events_.end(),
                                   [&](const Node* node) { return node->domain_name() == event.domain; });
-  const int number = found == domains_.end() ? 0 : (*found)->number();
+  const int number = found == nodes_for_domain_events_.end() ? 0 : (*found)->number();
   lab_.events().add(
       Event{event.at,
             number,

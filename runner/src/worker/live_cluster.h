@@ -23,17 +23,17 @@ class LiveCluster {
   LiveCluster& operator=(const LiveCluster&) = delete;
 
   /// Replaces the cluster with a new one built from the plan. The new nodes are powered off.
-  void make(const ClusterPlan& plan);
+  void create_cluster(const ClusterPlan& plan);
   bool is_up() const { return cluster_ != nullptr; }
   Cluster& cluster() { return *cluster_; }
   O2cb& o2cb() { return *o2cb_; }
   /// Returns the known heartbeat regions, by volume.
-  std::map<int, HeartbeatRegion> regions() const;
+  std::map<int, HeartbeatRegion> heartbeat_regions() const;
   /// Discards the cached o2cb state. Call it after the nodes' modules have been replaced.
-  void reset_o2cb();
+  void reset_o2cb_cache();
 
   /// Boots the nodes that are off and brings all nodes to the state in which the case starts.
-  void prepare(const CaseSpec& spec);
+  void boot_to_ready_state(const CaseSpec& spec);
   /// Registers the lab, so that `o2lab shell`, `exec` and `status` can reach it. `kept` means that a failed
   /// case holds the nodes for inspection.
   void publish(const CaseSpec& spec, bool kept = false);
@@ -41,27 +41,29 @@ class LiveCluster {
   /// Powers off the running nodes, so that all kernel reports are complete before the verdict.
   void power_off();
   /// Destroys the cluster.
-  void drop();
+  void destroy_cluster();
   /// Returns the CPU time that all QEMU processes have used so far.
-  Duration qemu_cpu() const { return qemu_cpu_ + (cluster_ ? cluster_->cpu_time() : Duration::zero()); }
+  Duration qemu_cpu_time() const {
+    return earlier_qemu_cpu_time_ + (cluster_ ? cluster_->cpu_time() : Duration::zero());
+  }
 
  private:
   std::vector<SbdMessage> sbd_messages_so_far(const fs::path& dir, int nodes, int volumes);
   /// Records a node's death, and returns true if the death fails the case. `since` and `messages` are passed
-  /// to death_of(), which determines the cause of death.
-  bool node_gone(const NodeGone& gone, TimePoint since,
-                 const std::function<std::vector<SbdMessage>()>& messages);
-  void domain_event(const DomainEvent& event);
+  /// to classify_node_death(), which determines the cause of death.
+  bool record_node_death(const NodeGone& gone, TimePoint since,
+                         const std::function<std::vector<SbdMessage>()>& messages);
+  void handle_domain_event(const DomainEvent& event);
 
   LabContext& lab_;
   CaseEvidence& evidence_;
-  std::vector<WaitHub::Guard> interrupts_;
+  std::vector<WaitHub::Guard> wait_interrupt_guards_;
   std::mutex domains_mutex_;
-  std::vector<Node*> domains_;  ///< nodes of the cluster, to match hypervisor events
+  std::vector<Node*> nodes_for_domain_events_;  ///< nodes of the cluster, to match hypervisor events
   std::unique_ptr<Cluster> cluster_;
   std::unique_ptr<O2cb> o2cb_;
   std::unique_ptr<PublishedLab> published_;
-  Duration qemu_cpu_ = Duration::zero();  ///< QEMU CPU time of clusters already destroyed
+  Duration earlier_qemu_cpu_time_ = Duration::zero();  ///< QEMU CPU time of clusters already destroyed
 };
 
 }  // namespace o2lab

@@ -27,7 +27,7 @@ Cause cause_named(const std::string& name) {
       name);
 }
 
-void require_audit(const std::string& name) {
+void require_known_audit_name(const std::string& name) {
   std::vector<std::string> names;
   for (const Audit& audit : all_audits()) names.emplace_back(audit.name);
   if (std::ranges::count(names, name) == 0)
@@ -35,41 +35,41 @@ void require_audit(const std::string& name) {
 }
 
 /// Returns the hint that shows the command to power these nodes on again.
-std::string power_on_hint(const std::vector<int>& nodes, const Caller& caller) {
-  return "back: " + caller.command("fault " + text_of(FaultRequest{.what = "power-on", .nodes = nodes}));
+std::string power_on_hint(const std::vector<int>& nodes, const UserInvocation& caller) {
+  return "back: " + caller.command("fault " + text_of(FaultRequest{.name = "power-on", .nodes = nodes}));
 }
 
 }  // namespace
 
-void ManualFaults::inject_instant(const FaultRequest& request, Node& node) {
+void ManualFaults::inject_one_shot_fault(const FaultRequest& request, Node& node) {
   const auto expecting = [&](Cause cause, void (Lab::*fault)(Node&)) {
     [[maybe_unused]] const auto death = lab_.expect_fence(node, cause, within(kDeathTimeout));
     (lab_.*fault)(node);
   };
-  if (request.what == "kill") {
+  if (request.name == "kill") {
     lab_.kill(node);
-  } else if (request.what == "reset") {
+  } else if (request.name == "reset") {
     lab_.reset(node);
-  } else if (request.what == "panic") {
+  } else if (request.name == "panic") {
     expecting(Cause::panic, &Lab::crash);
-  } else if (request.what == "reboot") {
+  } else if (request.name == "reboot") {
     expecting(Cause::guest_reboot, &Lab::reboot);
-  } else if (request.what == "power-down") {
+  } else if (request.name == "power-down") {
     expecting(Cause::guest_power_off, &Lab::power_down);
-  } else if (request.what == "expect-death") {
+  } else if (request.name == "expect-death") {
     [[maybe_unused]] const auto death =
         lab_.expect_fence(node, cause_named(request.cause), within(*request.by));
   }
 }
 
-std::vector<Undo> ManualFaults::inject_lasting(const FaultRequest& request, const FaultKind& kind) {
+std::vector<Undo> ManualFaults::inject_until_healed(const FaultRequest& request, const FaultKind& kind) {
   std::vector<Undo> out;
-  if (kind.hits == FaultKind::Hits::disk) {
+  if (kind.target == FaultKind::Target::disk) {
     out.push_back(lab_.fault_disk(lab_.nodes(NodeSet(request.nodes.begin(), request.nodes.end())),
                                   disk_fault_of(request)));
     return out;
   }
-  if (kind.hits == FaultKind::Hits::link) {
+  if (kind.target == FaultKind::Target::link) {
     const int node = request.nodes.front();
     NodeSet peers(request.nodes.begin() + 1, request.nodes.end());
     if (peers.empty()) peers = numbers_of(lab_.nodes());
@@ -81,18 +81,18 @@ std::vector<Undo> ManualFaults::inject_lasting(const FaultRequest& request, cons
   }
   for (const int number : request.nodes) {
     Node& node = lab_.node(number);
-    if (request.what == "pause") out.push_back(lab_.pause(node));
-    if (request.what == "cpu") out.push_back(lab_.slow_cpu(node, static_cast<int>(*request.percent)));
-    if (request.what == "memory") out.push_back(lab_.take_memory(node, *request.left_mib));
-    if (request.what == "clock")
+    if (request.name == "pause") out.push_back(lab_.pause(node));
+    if (request.name == "cpu") out.push_back(lab_.slow_cpu(node, static_cast<int>(*request.percent)));
+    if (request.name == "memory") out.push_back(lab_.take_memory(node, *request.left_mib));
+    if (request.name == "clock")
       out.push_back(lab_.step_clock(node, std::chrono::duration_cast<std::chrono::seconds>(*request.by)));
-    if (request.what == "clock-drift")
+    if (request.name == "clock-drift")
       out.push_back(lab_.drift_clock(node, static_cast<int>(*request.percent)));
   }
   return out;
 }
 
-std::string ManualFaults::rejoin(Node& node, const Caller& caller) {
+std::string ManualFaults::rejoin_cluster(Node& node, const UserInvocation& caller) {
   const CaseSpec& spec = lab_.spec();
   if (spec.ready == Ready::booted || spec.ready == Ready::o2cb) return "";
   if (!stack_of(lab_.topology()).runs_any_case)
@@ -109,8 +109,8 @@ std::string ManualFaults::rejoin(Node& node, const Caller& caller) {
     mounts += (mounts.empty() ? "" : " && ") + lab_.stack().mount_script(volume);
   const std::string mount_command = caller.command("exec " + node.name()) + " -- " + shell_quoted(mounts);
   // During a network fault or a pause, the mount would wait for an unreachable member and then fail.
-  for (const ActiveFault& one : active_)
-    if (check(one.request).hits == FaultKind::Hits::link || one.request.what == "pause")
+  for (const ActiveFault& one : active_faults_)
+    if (validate_fault_request(one.request).target == FaultKind::Target::link || one.request.name == "pause")
       return fmt::format("; {} has not mounted, as fault {} holds: {} && {}", node.name(), one.number,
                          caller.command("heal"), mount_command);
   try {
@@ -122,28 +122,28 @@ std::string ManualFaults::rejoin(Node& node, const Caller& caller) {
   return fmt::format("; {} has mounted again", node.name());
 }
 
-std::string ManualFaults::begin(const FaultRequest& request, const Caller& caller) {
+std::string ManualFaults::inject_fault(const FaultRequest& request, const UserInvocation& caller) {
   const std::lock_guard lock(mutex_);
-  const FaultKind& kind = check(request);
-  if (request.what == "power-cut") {
+  const FaultKind& kind = validate_fault_request(request);
+  if (request.name == "power-cut") {
     const NodeSet on = numbers_of(lab_.survivors());
     lab_.cut_power(request.percent.value_or(100) / 100);
     return text_of(request) + "; " + power_on_hint({on.begin(), on.end()}, caller);
   }
-  if (request.what == "expect-report") {
+  if (request.name == "expect-report") {
     lab_.record().expect_report(std::nullopt, request.text);
     return text_of(request);
   }
-  if (request.what == "expect-audit") {
-    require_audit(request.audit);
+  if (request.name == "expect-audit") {
+    require_known_audit_name(request.audit);
     lab_.record().expect_audit(request.audit,
                                request.text.empty() ? std::nullopt : std::optional(request.text));
     return text_of(request);
   }
-  const bool boots = request.what == "power-on";
+  const bool boots = request.name == "power-on";
   for (const int number : request.nodes) {
     const Node& node = lab_.node(number);
-    if (kind.hits != FaultKind::Hits::link && node.running() == boots)
+    if (kind.target != FaultKind::Target::link && node.running() == boots)
       fail(ErrorKind::input, "node{} is {}: {}", number, boots ? "on" : "off",
            boots ? "nothing to do" : caller.command("fault power-on " + node.name()));
   }
@@ -152,27 +152,27 @@ std::string ManualFaults::begin(const FaultRequest& request, const Caller& calle
                              within(*request.by));
     return text_of(request);
   }
-  if (!kind.lasts) {
+  if (!kind.has_duration) {
     for (const int number : request.nodes) {
       if (boots)
         lab_.restart(lab_.node(number));
       else
-        inject_instant(request, lab_.node(number));
+        inject_one_shot_fault(request, lab_.node(number));
     }
     std::string out = text_of(request);
-    if (request.what == "expect-death") return out;
-    if (!boots && request.what != "reset") return out + "; " + power_on_hint(request.nodes, caller);
-    if (remount_ && !request.no_mount)
-      for (const int number : request.nodes) out += rejoin(lab_.node(number), caller);
+    if (request.name == "expect-death") return out;
+    if (!boots && request.name != "reset") return out + "; " + power_on_hint(request.nodes, caller);
+    if (remount_after_restart_ && !request.no_mount)
+      for (const int number : request.nodes) out += rejoin_cluster(lab_.node(number), caller);
     return out;
   }
-  std::vector<Undo> undo = inject_lasting(request, kind);
-  active_.push_back({++last_number_, request, std::move(undo), {}});
-  if (request.lasts) active_.back().until = Clock::now() + *request.lasts;
-  return status_line(active_.back(), caller);
+  std::vector<Undo> undo = inject_until_healed(request, kind);
+  active_faults_.push_back({++last_fault_number_, request, std::move(undo), {}});
+  if (request.duration) active_faults_.back().until = Clock::now() + *request.duration;
+  return status_line(active_faults_.back(), caller);
 }
 
-std::string ManualFaults::status_line(const ActiveFault& one, const Caller& caller) {
+std::string ManualFaults::status_line(const ActiveFault& one, const UserInvocation& caller) {
   const std::string ends =
       one.until
           ? fmt::format("ends in {}", human(std::max<Duration>(Duration::zero(), *one.until - Clock::now())))
@@ -180,23 +180,23 @@ std::string ManualFaults::status_line(const ActiveFault& one, const Caller& call
   return fmt::format("{}: {}; {}", one.number, text_of(one.request), ends);
 }
 
-std::vector<std::string> ManualFaults::held(const Caller& caller) {
+std::vector<std::string> ManualFaults::list_active(const UserInvocation& caller) {
   const std::lock_guard lock(mutex_);
   std::vector<std::string> out;
-  for (const ActiveFault& one : active_) out.push_back(status_line(one, caller));
+  for (const ActiveFault& one : active_faults_) out.push_back(status_line(one, caller));
   return out;
 }
 
-std::vector<std::string> ManualFaults::heal(int number, const Caller& caller) {
+std::vector<std::string> ManualFaults::heal(int number, const UserInvocation& caller) {
   const std::lock_guard lock(mutex_);
   std::vector<std::string> out;
-  for (auto one = active_.begin(); one != active_.end();) {
+  for (auto one = active_faults_.begin(); one != active_faults_.end();) {
     if (number != 0 && one->number != number) {
       ++one;
       continue;
     }
     out.push_back(fmt::format("ended: {}", text_of(one->request)));
-    one = active_.erase(one);
+    one = active_faults_.erase(one);
   }
   if (out.empty() && number != 0)
     fail(ErrorKind::input, "no active fault has the number {}: list the faults with {}", number,
@@ -204,9 +204,10 @@ std::vector<std::string> ManualFaults::heal(int number, const Caller& caller) {
   return out;
 }
 
-void ManualFaults::end_expired() {
+void ManualFaults::end_expired_faults() {
   const std::lock_guard lock(mutex_);
-  std::erase_if(active_, [](const ActiveFault& one) { return one.until && *one.until <= Clock::now(); });
+  std::erase_if(active_faults_,
+                [](const ActiveFault& one) { return one.until && *one.until <= Clock::now(); });
 }
 
 }  // namespace o2lab

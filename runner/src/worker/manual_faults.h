@@ -11,7 +11,7 @@
 namespace o2lab {
 
 /// How the user invoked o2lab. Replies use it to suggest commands that can be pasted.
-struct Caller {
+struct UserInvocation {
   std::string program = "o2lab";
   std::string lab = {};  ///< the lab ID that the user gave with --lab, if any
   /// Returns a command line such as "build/o2lab heal 1 --lab ID".
@@ -25,18 +25,18 @@ class ManualFaults {
  public:
   /// `lab` must outlive this object, whose destructor removes the remaining faults. With `remount`, a
   /// restarted node is brought back to the lab's Ready state, so it mounts its volumes again.
-  ManualFaults(Lab& lab, bool remount) : lab_(lab), remount_(remount) {}
+  ManualFaults(Lab& lab, bool remount) : lab_(lab), remount_after_restart_(remount) {}
 
   /// Injects a fault. Returns one line that describes the fault and how to end it. Throws ErrorKind::input if
   /// the node is off or does not exist.
-  std::string begin(const FaultRequest& request, const Caller& caller);
+  std::string inject_fault(const FaultRequest& request, const UserInvocation& caller);
   /// Returns a line for each active fault.
-  std::vector<std::string> held(const Caller& caller);
+  std::vector<std::string> list_active(const UserInvocation& caller);
   /// Ends the fault with this number, or all (0); returns a line for each. Throws ErrorKind::input if no
   /// active fault has this number.
-  std::vector<std::string> heal(int number, const Caller& caller);
+  std::vector<std::string> heal(int number, const UserInvocation& caller);
   /// Ends the faults whose time limit has passed.
-  void end_expired();
+  void end_expired_faults();
 
  private:
   struct ActiveFault {
@@ -45,17 +45,17 @@ class ManualFaults {
     std::vector<Undo> undo;
     std::optional<TimePoint> until;
   };
-  std::vector<Undo> inject_lasting(const FaultRequest& request, const FaultKind& kind);
-  void inject_instant(const FaultRequest& request, Node& node);
+  std::vector<Undo> inject_until_healed(const FaultRequest& request, const FaultKind& kind);
+  void inject_one_shot_fault(const FaultRequest& request, Node& node);
   /// Brings a restarted node back to the lab's Ready state. Returns a note for the user about the outcome.
-  std::string rejoin(Node& node, const Caller& caller);
-  static std::string status_line(const ActiveFault& one, const Caller& caller);
+  std::string rejoin_cluster(Node& node, const UserInvocation& caller);
+  static std::string status_line(const ActiveFault& one, const UserInvocation& caller);
 
   Lab& lab_;
-  const bool remount_;
+  const bool remount_after_restart_;
   std::mutex mutex_;
-  std::list<ActiveFault> active_;
-  int last_number_ = 0;
+  std::list<ActiveFault> active_faults_;
+  int last_fault_number_ = 0;
 };
 
 }  // namespace o2lab

@@ -24,18 +24,18 @@ class ManualLab {
   bool came_from_checkpoint() const { return from_checkpoint_; }
   void power_off();
   /// Accepts requests of `o2lab fault` and similar commands while this cluster is up.
-  void open_to_requests(const CaseSpec& spec);
-  O2cb& o2cb() { return live_.o2cb(); }
+  void accept_requests(const CaseSpec& spec);
+  O2cb& o2cb() { return live_cluster_.o2cb(); }
   LabContext& context() { return context_; }
 
  private:
   /// Destroys the cluster. Returns the directory for the logs of the next one.
-  fs::path clear();
+  fs::path reset_for_next_cluster();
 
   LabContext context_;
   CaseEvidence evidence_;
-  LiveCluster live_;
-  FreshCluster source_;
+  LiveCluster live_cluster_;
+  FreshCluster cluster_source_;
   bool from_checkpoint_ = false;
   CaseSpec spec_;  ///< declared before lab_, which refers to it
   std::unique_ptr<Lab> lab_;

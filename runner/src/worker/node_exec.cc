@@ -21,7 +21,7 @@ namespace o2lab {
 
 namespace {
 
-constexpr Duration kConnectLimit = 20s;
+constexpr Duration kSshConnectTimeout = 20s;
 
 void write_all(int fd, std::string_view bytes) {
   while (!bytes.empty()) {
@@ -37,11 +37,11 @@ void write_all(int fd, std::string_view bytes) {
 }
 
 /// Prints the output of one node.
-class Output {
+class NodeOutputPrinter {
  public:
   /// `output_mutex` keeps the lines of several nodes from mixing. If it is null, the output is passed through
   /// without a prefix.
-  Output(const std::string& node, std::mutex* output_mutex)
+  NodeOutputPrinter(const std::string& node, std::mutex* output_mutex)
       : lines_{PrefixedLines(node + ": "), PrefixedLines(node + ": ")}, output_mutex_(output_mutex) {}
   void pass(std::string_view bytes, bool is_error) {
     if (output_mutex_ == nullptr) return write_all(fd_of(is_error), bytes);
@@ -62,21 +62,22 @@ class Output {
   std::mutex* output_mutex_;
 };
 
-int status_of(const CommandResult& result) {
+int exit_code_of_command(const CommandResult& result) {
   if (result.signal.empty()) return result.exit_status;
   fmt::print(stderr, "o2lab: {}: the command was ended by signal {}\n", result.node, result.signal);
-  return kNoConnection;
+  return kExitCodeNoConnection;
 }
 
-int run_on_one(SshStream& stream, Output& output, const NodeCommand& request, const StopFd& gone) {
-  int status = kNoConnection;
+int run_on_one_node(SshStream& stream, NodeOutputPrinter& output, const NodeCommand& request,
+                    const StopFd& gone) {
+  int status = kExitCodeNoConnection;
   std::string message;
   try {
-    const Duration to_connect = std::min(request.limit.value_or(kConnectLimit), kConnectLimit);
-    status = status_of(stream.run(to_connect, request.limit, gone));
+    const Duration to_connect = std::min(request.limit.value_or(kSshConnectTimeout), kSshConnectTimeout);
+    status = exit_code_of_command(stream.run(to_connect, request.limit, gone));
   } catch (const Error& error) {
     message = error.what();
-    if (error.kind() == ErrorKind::timeout && request.limit) status = kTimedOut;
+    if (error.kind() == ErrorKind::timeout && request.limit) status = kExitCodeTimedOut;
   } catch (const std::exception& error) {
     message = error.what();
   }
@@ -105,7 +106,7 @@ bool may_read_stdin() {
 
 /// Forwards stdin to the nodes until end of file, or until `finished` is raised because all commands have
 /// exited.
-void pass_input(std::vector<std::unique_ptr<SshStream>>& streams, const StopFd& finished) {
+void forward_stdin(std::vector<std::unique_ptr<SshStream>>& streams, const StopFd& finished) {
   std::array<char, 32768> buffer{};
   for (;;) {
     std::array<pollfd, 2> ready{{{STDIN_FILENO, POLLIN, 0}, {finished.get(), POLLIN, 0}}};
@@ -115,7 +116,7 @@ void pass_input(std::vector<std::unique_ptr<SshStream>>& streams, const StopFd& 
     const ssize_t n = ::read(STDIN_FILENO, buffer.data(), buffer.size());
     if (n < 0 && (errno == EINTR || errno == EAGAIN)) continue;
     if (n <= 0) return;
-    for (const auto& stream : streams) stream->feed({buffer.data(), static_cast<size_t>(n)});
+    for (const auto& stream : streams) stream->write_stdin({buffer.data(), static_cast<size_t>(n)});
   }
 }
 
@@ -130,7 +131,7 @@ std::string PrefixedLines::feed(std::string_view bytes) {
     bytes.remove_prefix(end + 1);
   }
   partial_line_ += bytes;
-  if (partial_line_.size() >= kMaxLine) out += finish();
+  if (partial_line_.size() >= kMaxLineBytes) out += finish();
   return out;
 }
 
@@ -141,26 +142,26 @@ std::string PrefixedLines::finish() {
 std::map<int, int> exec_on_nodes(const NodeCommand& request, const StopFd& gone) {
   std::mutex output_mutex;
   std::vector<std::unique_ptr<SshStream>> streams;
-  std::vector<Output> outputs;
+  std::vector<NodeOutputPrinter> outputs;
   outputs.reserve(request.nodes.size());
   for (const SshTarget& node : request.nodes) {
-    Output& output = outputs.emplace_back(
-        node.node, request.nodes.size() > 1 || request.prefixed ? &output_mutex : nullptr);
+    NodeOutputPrinter& output = outputs.emplace_back(
+        node.node, request.nodes.size() > 1 || request.always_prefix_node_name ? &output_mutex : nullptr);
     streams.push_back(std::make_unique<SshStream>(
         node, command_with_timeout(request),
         [&output](std::string_view bytes, bool is_error) { output.pass(bytes, is_error); }));
   }
   std::map<int, int> codes;
-  for (const SshTarget& node : request.nodes) codes[node.number] = kNoConnection;
+  for (const SshTarget& node : request.nodes) codes[node.number] = kExitCodeNoConnection;
   std::atomic<size_t> left = streams.size();
   const StopFd finished;
   std::vector<std::jthread> threads;
   for (size_t i = 0; i < streams.size(); ++i)
     threads.emplace_back([&, i] {
-      codes.at(request.nodes[i].number) = run_on_one(*streams[i], outputs[i], request, gone);
+      codes.at(request.nodes[i].number) = run_on_one_node(*streams[i], outputs[i], request, gone);
       if (--left == 0) finished.raise();
     });
-  if (request.input && may_read_stdin()) pass_input(streams, finished);
+  if (request.forwards_stdin && may_read_stdin()) forward_stdin(streams, finished);
   for (const auto& stream : streams) stream->end_input();
   threads.clear();  // joins the threads
   return codes;

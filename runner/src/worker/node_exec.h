@@ -15,21 +15,21 @@
 namespace o2lab {
 
 /// The exit codes that ssh(1) uses for a failed connection, and timeout(1) for a timeout.
-constexpr int kNoConnection = 255;
-constexpr int kTimedOut = 124;
+constexpr int kExitCodeNoConnection = 255;
+constexpr int kExitCodeTimedOut = 124;
 
 /// A shell command to run on several nodes, with its options.
 struct NodeCommand {
   std::vector<SshTarget> nodes;
   std::string command;
   std::optional<Duration> limit;
-  bool input = true;      ///< send stdin of this process to all nodes
-  bool prefixed = false;  ///< prefix lines with the node name even for a single node
+  bool forwards_stdin = true;            ///< send stdin of this process to all nodes
+  bool always_prefix_node_name = false;  ///< prefix lines with the node name even for a single node
 };
 
 /// Runs the command on all nodes in parallel and prints their output as it arrives. With several nodes, each
 /// line starts with the node's name. Returns the exit code for each node number: the command's own code,
-/// kTimedOut, or kNoConnection if the node is unreachable or a signal killed the command.
+/// kExitCodeTimedOut, or kExitCodeNoConnection if the node is unreachable or a signal killed the command.
 std::map<int, int> exec_on_nodes(const NodeCommand& request, const StopFd& gone);
 
 /// Splits a stream into lines and puts `prefix` before each.
@@ -37,7 +37,7 @@ class PrefixedLines {
  public:
   /// The maximum length of an output line in bytes. A longer line is split, because incomplete lines are
   /// buffered in memory.
-  static constexpr size_t kMaxLine = 1 << 20;
+  static constexpr size_t kMaxLineBytes = 1 << 20;
 
   explicit PrefixedLines(std::string prefix) : prefix_(std::move(prefix)) {}
   /// Adds `bytes` and returns the lines that they complete.

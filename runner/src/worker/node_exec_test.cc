@@ -26,7 +26,7 @@ TEST(PrefixedLines, PrefixesEachLineRegardlessOfChunkBoundaries) {
 
 TEST(PrefixedLines, EndlessLineIsNotHeldInMemory) {
   PrefixedLines lines("node1: ");
-  const std::string half(PrefixedLines::kMaxLine / 2, 'x');
+  const std::string half(PrefixedLines::kMaxLineBytes / 2, 'x');
   EXPECT_EQ(lines.feed(half), "");
   EXPECT_TRUE(lines.feed(half) == "node1: " + half + half + "\n");
 }
@@ -35,7 +35,7 @@ TEST(PrefixedLines, EndlessLineIsNotHeldInMemory) {
 class SshStreamTest : public testing::Test {
  protected:
   void SetUp() override {
-    if (const std::string why = DropbearForTest::missing(); !why.empty()) GTEST_SKIP() << why;
+    if (const std::string why = DropbearForTest::unavailable_reason(); !why.empty()) GTEST_SKIP() << why;
     server_.emplace();
   }
   std::optional<DropbearForTest> server_;
@@ -53,15 +53,15 @@ TEST_F(SshStreamTest, OutputComesWhileTheCommandRunsAndInputReachesIt) {
   std::jthread runs([&] { result = stream.run(20s, std::nullopt, gone_); });
   WaitHub().wait("the first line", Deadline::in(20s), [&] {
     const std::lock_guard lock(mutex);
-    return Seen{out == "began\n", out};
+    return PredicateResult{out == "began\n", out};
   });
   const std::string much(3'000'000, 'x');
-  EXPECT_TRUE(stream.feed(much));
+  EXPECT_TRUE(stream.write_stdin(much));
   stream.end_input();
   runs.join();
   EXPECT_EQ(result.exit_status, 3);
   EXPECT_EQ(out.size(), 6 + much.size());
-  EXPECT_FALSE(stream.feed("late"));
+  EXPECT_FALSE(stream.write_stdin("late"));
 }
 
 TEST_F(SshStreamTest, ACommandThatTakesTooLongIsEnded) {

@@ -13,9 +13,9 @@ namespace o2lab {
 
 namespace {
 
-constexpr uint64_t kMinResultsSpace = 256ULL << 20;
+constexpr uint64_t kMinFreeResultsBytes = 256ULL << 20;
 
-void require_programs() {
+void require_programs_in_path() {
   std::string missing;
   for (const char* name : {"qemu-system-x86_64", "nbdkit", "fsck.ocfs2"})
     if (find_program(name).empty()) missing += (missing.empty() ? "" : ", ") + std::string(name);
@@ -29,22 +29,22 @@ void require_mtab() {
          "/etc/mtab is missing, and fsck.ocfs2 needs it: ln -s /proc/self/mounts /etc/mtab");
 }
 
-void require_space(const fs::path& dir) {
+void require_free_space(const fs::path& dir) {
   const uint64_t free = free_bytes(dir);
-  if (free < kMinResultsSpace)
+  if (free < kMinFreeResultsBytes)
     fail(
         ErrorKind::environment,
         "{}: no space: {} MiB free, {} MiB are needed: free some, or choose another directory with --results",
-        dir.native(), free >> 20, kMinResultsSpace >> 20);
+        dir.native(), free >> 20, kMinFreeResultsBytes >> 20);
 }
 
 }  // namespace
 
-void require_host(const fs::path& results) {
-  require_programs();
-  if (const std::string why = filter_problem(); !why.empty()) fail(ErrorKind::environment, "{}", why);
+void check_host_requirements(const fs::path& results) {
+  require_programs_in_path();
+  if (const std::string why = filter_load_error(); !why.empty()) fail(ErrorKind::environment, "{}", why);
   require_mtab();
-  require_space(results);
+  require_free_space(results);
 }
 
 }  // namespace o2lab

@@ -9,6 +9,6 @@ namespace o2lab {
 /// Throws ErrorKind::environment with a one-line remedy if a required program or /etc/mtab is missing, or if
 /// the file system of `results` has less than 256 MiB free. For scale, one case with three nodes has used 40
 /// MiB.
-void require_host(const fs::path& results);
+void check_host_requirements(const fs::path& results);
 
 }  // namespace o2lab

@@ -6,7 +6,7 @@
 
 namespace o2lab {
 
-std::string remote_command(const std::vector<std::string>& words) {
+std::string join_remote_command(const std::vector<std::string>& words) {
   return fmt::format("{}", fmt::join(words, " "));
 }
 

@@ -8,6 +8,6 @@
 namespace o2lab {
 
 /// Joins the arguments after -- with spaces, without quoting them, as ssh(1) does.
-std::string remote_command(const std::vector<std::string>& words);
+std::string join_remote_command(const std::vector<std::string>& words);
 
 }  // namespace o2lab

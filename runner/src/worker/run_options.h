@@ -15,7 +15,7 @@
 namespace o2lab {
 
 /// The value of --topology that selects each case's own topology, which has short timeouts.
-inline constexpr const char* kShortTimeouts = "short";
+inline constexpr const char* kShortTimeoutsTopology = "short";
 
 /// Options of a run, as chosen by the user.
 struct RunOptions {
@@ -23,24 +23,25 @@ struct RunOptions {
   std::string flavour = "lab";
   std::string topology;  ///< name or path of a topology; empty: each case's own
   Accel accel = Accel::automatic;
-  std::optional<Pace> clock;  ///< speed of the lab's clock relative to the host's; empty: default_pace()
-  std::string connect;        ///< libvirt URI; empty: use libvirt's embedded QEMU driver
-  fs::path results;           ///< the parent directory of run directories
-  std::string command;        ///< command line that repeats this run
+  std::optional<ClockSpeed>
+      clock;                ///< speed of the lab's clock relative to the host's; empty: default_clock_speed()
+  std::string libvirt_uri;  ///< libvirt URI; empty: use libvirt's embedded QEMU driver
+  fs::path results_dir;     ///< the parent directory of run directories
+  std::string command;      ///< command line that repeats this run
   uint64_t seed = 0;
   std::optional<Schedule> schedule;  ///< faults to inject; empty: each case derives them from the seed
-  int shrink = 8;                    ///< maximum tries to find a smaller failing schedule; 0: none
-  bool keep = false;                 ///< stop at the first failure and keep its nodes up
+  int max_shrink_tries = 8;          ///< maximum tries to find a smaller failing schedule; 0: none
+  bool keep_failed_nodes = false;    ///< stop at the first failure and keep its nodes up
   bool naive_disk = false;           ///< QEMU opens the shared disk images itself, without nbdkit
-  bool fresh = false;                ///< boot nodes for every case; neither use nor make a checkpoint
+  bool without_checkpoints = false;  ///< boot nodes for every case; neither use nor make a checkpoint
   bool no_faults = false;            ///< inject no faults, to verify that the cases then fail
   std::string run_id;                ///< ID of the run that this worker joins; empty: start a new run
-  int lab = 0;                       ///< number of this lab in the run, from 1
-  int bundles = 3;                   ///< maximum number of failures in the run that get a bundle
+  int lab_number_in_run = 0;         ///< number of this lab in the run, from 1
+  int max_bundles = 3;               ///< maximum number of failures in the run that get a bundle
   /// Returns true if cases/expected.toml expects this failure, in which case no bundle is written. May be
   /// empty.
-  std::function<bool(const CaseResult&)> as_expected;
-  std::function<void()> on_stay;  ///< called when --keep holds a failed case for inspection
+  std::function<bool(const CaseResult&)> is_expected_failure;
+  std::function<void()> on_keep;  ///< called when --keep holds a failed case for inspection
 };
 
 }  // namespace o2lab

@@ -7,19 +7,20 @@
 
 namespace o2lab {
 
-bool still_fails(const CaseResult& retry, const FailureSignature& first) {
-  return retry.verdict == Verdict::fail && shows_failure(signature_of(retry), with_any_text(first));
+bool fails_in_same_way(const CaseResult& retry, const FailureSignature& first) {
+  return retry.verdict == Verdict::fail &&
+         matches_failure_signature(signature_of(retry), match_by_source_location_only(first));
 }
 
-std::string command_of(const ScheduleRun& run) {
-  std::string out = fmt::format("{} run {} --schedule {} --seed {} --kernel {}", typed_program(), run.name,
-                                run.schedule.native(), run.seed, run.flavour);
+std::string rerun_command_for(const ScheduleRun& run) {
+  std::string out = fmt::format("{} run {} --schedule {} --seed {} --kernel {}", invoked_program_name(),
+                                run.full_case_name, run.schedule_file.native(), run.seed, run.flavour);
   if (!run.topology.empty()) out += " --topology " + run.topology;
   return out;
 }
 
-std::string text_of_smallest(const Schedule& original, const Schedule& smallest, bool repeatable, int tries,
-                             const std::string& command) {
+std::string shrink_result_message(const Schedule& original, const Schedule& smallest, bool repeatable,
+                                  int tries, const std::string& command) {
   if (!repeatable)
     return fmt::format(
         "the failure did not come back in {} repetitions, the last with the same faults; again: {}", tries,

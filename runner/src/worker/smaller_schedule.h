@@ -13,24 +13,24 @@ namespace o2lab {
 
 /// Returns whether a rerun with fewer faults failed in the same way as the first run. A different failure
 /// indicates a different bug and does not count.
-bool still_fails(const CaseResult& retry, const FailureSignature& first);
+bool fails_in_same_way(const CaseResult& retry, const FailureSignature& first);
 
 /// A fault schedule with the other inputs needed to reproduce its run. The seed determines jitter, packet
 /// loss and the delays of restored nodes.
 struct ScheduleRun {
-  std::string name;  ///< the full name of the case
-  fs::path schedule;
+  std::string full_case_name;  ///< the full name of the case
+  fs::path schedule_file;
   uint64_t seed = 0;
   std::string flavour;   ///< the kernel flavour
   std::string topology;  ///< the value of --topology; empty: the case's own
 };
 
 /// Returns the command that repeats the run: "o2lab run NAME --schedule FILE --seed N --kernel FLAVOUR".
-std::string command_of(const ScheduleRun& run);
+std::string rerun_command_for(const ScheduleRun& run);
 
 /// Returns the message that reports the outcome of shrinking after `tries` reruns. `repeatable` means that
 /// `smallest` failed in the same way as the first run with `original`.
-std::string text_of_smallest(const Schedule& original, const Schedule& smallest, bool repeatable, int tries,
-                             const std::string& command);
+std::string shrink_result_message(const Schedule& original, const Schedule& smallest, bool repeatable,
+                                  int tries, const std::string& command);
 
 }  // namespace o2lab

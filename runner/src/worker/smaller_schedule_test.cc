@@ -18,38 +18,38 @@ CaseResult failed(const char* text, FailureClass failure = FailureClass::expecta
 
 TEST(SmallerSchedule, OnlyTheSameFailureCountsAsReproduced) {
   const FailureSignature first = signature_of(failed("record 1234 of node2 is lost after 3.25 s"));
-  EXPECT_TRUE(still_fails(failed("record 777 of node2 is lost after 0.50 s"), first));
-  EXPECT_FALSE(still_fails(failed("node2 did not mount"), first));
+  EXPECT_TRUE(fails_in_same_way(failed("record 777 of node2 is lost after 0.50 s"), first));
+  EXPECT_FALSE(fails_in_same_way(failed("node2 did not mount"), first));
   CaseResult of_audit = failed("record 1234 of node2 is lost after 3.25 s", FailureClass::kernel);
   of_audit.messages.front().kind = FindingKind::audit;
-  EXPECT_FALSE(still_fails(of_audit, first));
+  EXPECT_FALSE(fails_in_same_way(of_audit, first));
   CaseResult passed = failed("record 1234 of node2 is lost after 3.25 s");
   passed.verdict = Verdict::pass;
-  EXPECT_FALSE(still_fails(passed, first));
+  EXPECT_FALSE(fails_in_same_way(passed, first));
   CaseResult report = failed("record 777 of node2 is lost after 0.50 s");
   report.kernel_reports = {{1, {}, "oops", "NULL pointer", ""}};
-  EXPECT_TRUE(still_fails(report, first))
+  EXPECT_TRUE(fails_in_same_way(report, first))
       << "a report that did not fail the case was expected, or is only noted";
 }
 
 TEST(SmallerSchedule, CommandIncludesScheduleSeedKernelAndTopology) {
   ScheduleRun run{"Nemesis.RandomFaults", "/r/schedule-smallest.json", 42, "debug", ""};
-  EXPECT_EQ(command_of(run),
-            typed_program() +
+  EXPECT_EQ(rerun_command_for(run),
+            invoked_program_name() +
                 " run Nemesis.RandomFaults --schedule /r/schedule-smallest.json --seed 42 --kernel debug");
   run.topology = "five-node";
-  EXPECT_TRUE(command_of(run).ends_with(" --kernel debug --topology five-node"));
+  EXPECT_TRUE(rerun_command_for(run).ends_with(" --kernel debug --topology five-node"));
 }
 
 TEST(SmallerSchedule, MessageStatesWhetherTheFailureReproduced) {
   const Schedule whole = make_schedule(7, 3, 3);
   Schedule smallest = whole;
   smallest.rounds.resize(1);
-  EXPECT_EQ(text_of_smallest(whole, smallest, true, 4, "o2lab run X"),
+  EXPECT_EQ(shrink_result_message(whole, smallest, true, 4, "o2lab run X"),
             "of 3 rounds of faults 1 still fail in the same way after 4 tries: " + describe(whole.rounds[0]) +
                 "; again: o2lab run X");
   EXPECT_EQ(
-      text_of_smallest(whole, whole, false, 9, "o2lab run X"),
+      shrink_result_message(whole, whole, false, 9, "o2lab run X"),
       "the failure did not come back in 9 repetitions, the last with the same faults; again: o2lab run X");
 }
 

@@ -13,22 +13,22 @@ namespace o2lab {
 /// Keeps the nodes running between attempts at one case, and loads different cluster modules for each
 /// attempt. If an attempt leaves a node in an unclean state, the nodes are powered off and the next attempt
 /// boots new ones.
-class SwappedCluster : public ClusterSource {
+class ModuleSwapCluster : public ClusterSource {
  public:
-  SwappedCluster(LabContext& lab, LiveCluster& live, CaseEvidence& evidence)
-      : lab_(lab), live_(live), evidence_(evidence) {}
-  ~SwappedCluster() override { power_off(); }
-  SwappedCluster(const SwappedCluster&) = delete;
-  SwappedCluster& operator=(const SwappedCluster&) = delete;
+  ModuleSwapCluster(LabContext& lab, LiveCluster& live, CaseEvidence& evidence)
+      : lab_(lab), live_cluster_(live), evidence_(evidence) {}
+  ~ModuleSwapCluster() override { power_off(); }
+  ModuleSwapCluster(const ModuleSwapCluster&) = delete;
+  ModuleSwapCluster& operator=(const ModuleSwapCluster&) = delete;
 
   /// Sets the modules for the next run of this case. Nodes that belong to another case or kernel are powered
   /// off.
-  void choose(const RegisteredCase& test_case, const ModulePrefix& modules);
+  void select_case_and_modules(const RegisteredCase& test_case, const ModulePrefix& modules);
 
   std::string bring_up(const CaseSpec& spec, const fs::path& case_dir, uint64_t seed) override;
-  fs::path log_dir(const fs::path&) const override { return dir_; }
-  void release(const CaseSpec& spec) override;
-  void end(const fs::path& case_dir) override;
+  fs::path log_dir(const fs::path&) const override { return log_dir_; }
+  void release_volumes(const CaseSpec& spec) override;
+  void end_case(const fs::path& case_dir) override;
   void power_off() override;
 
  private:
@@ -37,13 +37,13 @@ class SwappedCluster : public ClusterSource {
   bool reset_nodes(const CaseSpec& spec);
 
   LabContext& lab_;
-  LiveCluster& live_;
+  LiveCluster& live_cluster_;
   CaseEvidence& evidence_;
-  std::string owner_;  ///< the case and kernel that the running nodes belong to
+  std::string case_and_kernel_of_nodes_;  ///< the case and kernel that the running nodes belong to
   ModulePrefix modules_;
-  fs::path dir_;                                ///< the nodes' log directory
-  std::map<fs::path, uintmax_t> copied_bytes_;  ///< bytes of each log that belong to earlier attempts
-  bool reused_ = false;
+  fs::path log_dir_;                                ///< the nodes' log directory
+  std::map<fs::path, uintmax_t> copied_log_bytes_;  ///< bytes of each log that belong to earlier attempts
+  bool nodes_reused_ = false;
 };
 
 }  // namespace o2lab

@@ -41,34 +41,34 @@ class ExpectationListener : public testing::EmptyTestEventListener {
   Worker& worker_;
 };
 
-std::optional<Trial> next_trial(JsonLines& lines, int fd, const StopFd& stop) {
+std::optional<Trial> receive_next_trial(JsonLines& lines, int fd, const StopFd& stop) {
   for (;;) {
-    if (const auto message = lines.next()) return message->at("trial").get<Trial>();
+    if (const auto message = lines.next_message()) return message->at("trial").get<Trial>();
     std::array<pollfd, 2> wake{{{fd, POLLIN, 0}, {stop.get(), POLLIN, 0}}};
     ::poll(wake.data(), wake.size(), -1);
-    if (stop.raised() || !lines.fill()) return std::nullopt;
+    if (stop.raised() || !lines.read_more()) return std::nullopt;
   }
 }
 
-int serve(const RunOptions& options, const StopFd& stop, int number, int fd) {
+int run_trial_loop(const RunOptions& options, const StopFd& stop, int number, int fd) {
   JsonLines lines(fd);
   try {
     // Discard GoogleTest's report of a case: the parent process prints it from the result.
     const UniqueFd dev_null(::open("/dev/null", O_WRONLY | O_CLOEXEC));
     ::dup2(dev_null.get(), STDOUT_FILENO);
     RunOptions chosen = options;
-    chosen.lab = number;
-    chosen.on_stay = [&] { lines.send({{"stays", true}}); };
+    chosen.lab_number_in_run = number;
+    chosen.on_keep = [&] { lines.send({{"stays", true}}); };
     Worker worker(chosen, stop);
     const ExpectationListener expectations(worker);
     lines.send({{"ready", worker.lab().result()}});
-    while (const std::optional<Trial> trial = next_trial(lines, fd, stop)) {
+    while (const std::optional<Trial> trial = receive_next_trial(lines, fd, stop)) {
       CaseResult result;
       {
-        const EverySecond doing([&] { lines.send({{"doing", worker.doing()}}); });
+        const OncePerSecondThread doing([&] { lines.send({{"doing", worker.progress_text()}}); });
         result = worker.run(*find_case(trial->test), *trial);
       }
-      lines.send({{"result", result}, {"broken", worker.lab().broken()}});
+      lines.send({{"result", result}, {"broken", worker.lab().unusable_reason()}});
     }
     worker.finish();
     nlohmann::json totals = worker.lab().result().host;
@@ -86,7 +86,7 @@ int serve(const RunOptions& options, const StopFd& stop, int number, int fd) {
 
 }  // namespace
 
-RegisteredCase case_for(RegisteredCase one, const Trial& trial) {
+RegisteredCase case_with_trial_overrides(RegisteredCase one, const Trial& trial) {
   if (!trial.kernel.empty()) {
     one.spec.flavour = trial.kernel;
     one.spec.also_on.clear();
@@ -96,44 +96,44 @@ RegisteredCase case_for(RegisteredCase one, const Trial& trial) {
 }
 
 int serve_trials(const RunOptions& options, const StopFd& stop, int number, int fd) {
-  return run_under_supervisor([&] { return serve(options, stop, number, fd); });
+  return run_under_supervisor([&] { return run_trial_loop(options, stop, number, fd); });
 }
 
 Worker::Worker(const RunOptions& options, const StopFd& stop, const LabContext::MakeHypervisor& make)
     : lab_(options, stop, make),
-      live_(lab_, evidence_),
-      fresh_(lab_, live_, evidence_),
-      swapped_(lab_, live_, evidence_),
-      bundle_(lab_.run_dir(), options.bundles, lab_.events()) {}
+      live_cluster_(lab_, evidence_),
+      fresh_source_(lab_, live_cluster_, evidence_),
+      module_swap_source_(lab_, live_cluster_, evidence_),
+      bundle_(lab_.run_dir(), options.max_bundles, lab_.events()) {}
 
 void Worker::expectation_failed(const std::string& text, const char* file, int line) {
   evidence_.record.fail(FailureClass::expectation, text, file == nullptr ? "" : file, line);
 }
 
-std::string Worker::doing() {
+std::string Worker::progress_text() {
   const std::string step = evidence_.record.step();
   const std::string wait = lab_.hub().longest_wait();
   return step + (step.empty() || wait.empty() ? "" : ", ") + (wait.empty() ? "" : "waits " + wait);
 }
 
 void Worker::finish() {
-  swapped_.power_off();
-  live_.drop();
+  module_swap_source_.power_off();
+  live_cluster_.destroy_cluster();
   RunResult& result = lab_.result();
   result.duration = Clock::now() - result.started;
-  result.host["wall_s"] = fmt::format("{:.2f}", to_seconds(lab_.on_the_wall()));
-  result.host["runner_cpu_s"] = fmt::format("{:.2f}", to_seconds(own_cpu()));
-  result.host["qemu_cpu_s"] = fmt::format("{:.2f}", to_seconds(live_.qemu_cpu()));
+  result.host["wall_s"] = fmt::format("{:.2f}", to_seconds(lab_.wall_time_elapsed()));
+  result.host["runner_cpu_s"] = fmt::format("{:.2f}", to_seconds(own_cpu_time()));
+  result.host["qemu_cpu_s"] = fmt::format("{:.2f}", to_seconds(live_cluster_.qemu_cpu_time()));
   lab_.events().add(0, event_type::kRunEnded);
 }
 
-ClusterSource& Worker::source_for(const RegisteredCase& test_case) {
-  if (modules_) {
-    swapped_.choose(test_case, *modules_);
-    return swapped_;
+ClusterSource& Worker::cluster_source_for(const RegisteredCase& test_case) {
+  if (modules_to_swap_in_) {
+    module_swap_source_.select_case_and_modules(test_case, *modules_to_swap_in_);
+    return module_swap_source_;
   }
-  swapped_.power_off();
-  return fresh_;
+  module_swap_source_.power_off();
+  return fresh_source_;
 }
 
 fs::path Worker::new_case_dir(const std::string& name) const {
@@ -146,41 +146,43 @@ fs::path Worker::new_case_dir(const std::string& name) const {
   return out;
 }
 
-CaseResult Worker::attempt(const RegisteredCase& test_case, const Trial& trial, const fs::path& case_dir,
-                           const Schedule* replayed) {
-  ClusterSource& source = source_for(test_case);
-  if (!live_.is_up()) lab_.set_clock(pace_);
+CaseResult Worker::run_attempt(const RegisteredCase& test_case, const Trial& trial, const fs::path& case_dir,
+                               const Schedule* replayed) {
+  ClusterSource& source = cluster_source_for(test_case);
+  if (!live_cluster_.is_up()) lab_.set_clock(next_clock_speed_);
   bundle_.begin(case_dir, source.log_dir(case_dir), !trial.known_red);
-  CaseAttempt attempt(lab_, live_, evidence_, bundle_, source);
+  CaseAttempt attempt(lab_, live_cluster_, evidence_, bundle_, source);
   CaseResult result = attempt.run(test_case, case_dir, lab_.options().seed + trial.repetition, replayed);
-  first_event_ = attempt.begun();
-  clock_lag_ = attempt.behind();
+  first_event_position_ = attempt.first_event();
+  clock_lag_ = attempt.clock_lag();
   if (!trial.as.empty()) result.name = trial.as;
-  if (modules_)
-    result.kernel_description = describe(read_kernel(modules_->dir, modules_->flavour, "build it again"));
+  if (modules_to_swap_in_)
+    result.kernel_description =
+        describe(read_kernel(modules_to_swap_in_->dir, modules_to_swap_in_->flavour, "build it again"));
   result.dir = fs::relative(case_dir, lab_.run_dir()).native();
   return result;
 }
 
 CaseResult Worker::run(const RegisteredCase& requested, const Trial& trial) {
   const RunOptions& options = lab_.options();
-  const RegisteredCase test_case = case_for(requested, trial);
-  modules_.reset();
+  const RegisteredCase test_case = case_with_trial_overrides(requested, trial);
+  modules_to_swap_in_.reset();
   if (trial.prefix >= 0)
-    modules_ = load_prefixes(KernelRef(trial.kernel).dir(options.repository), "run the command again")
-                   .at(static_cast<size_t>(trial.prefix));
-  if (trial.boots) swapped_.power_off();
+    modules_to_swap_in_ =
+        load_module_prefixes(KernelRef(trial.kernel).dir(options.repository), "run the command again")
+            .at(static_cast<size_t>(trial.prefix));
+  if (trial.boots) module_swap_source_.power_off();
   CaseResult result;
   std::vector<std::string> retry_reasons;
   std::vector<Finding> retried_findings;
   std::vector<CaseKernelReport> retried_reports;
   fs::path case_dir;
-  const AtWork at_work;
+  const BusyScope at_work;
   const HostClock::time_point began = HostClock::now();
-  pace_ = test_case.spec.real_time ? Pace() : lab_.usual_pace();
+  next_clock_speed_ = test_case.spec.real_time ? ClockSpeed() : lab_.default_clock_pace();
   for (int number = 1;; ++number) {
     case_dir = new_case_dir(trial.as.empty() ? test_case.full_name() : test_case.spec.suite + "." + trial.as);
-    result = attempt(test_case, trial, case_dir, options.schedule ? &*options.schedule : nullptr);
+    result = run_attempt(test_case, trial, case_dir, options.schedule ? &*options.schedule : nullptr);
     result.attempts = number;
     result.retry_reasons = retry_reasons;
     result.retried_findings = retried_findings;
@@ -190,27 +192,27 @@ CaseResult Worker::run(const RegisteredCase& requested, const Trial& trial) {
     retry_reasons.push_back(reason);
     retried_findings.insert(retried_findings.end(), result.messages.begin(), result.messages.end());
     retried_reports.insert(retried_reports.end(), result.kernel_reports.begin(), result.kernel_reports.end());
-    swapped_.power_off();
+    module_swap_source_.power_off();
   }
   result.host_time = HostClock::now() - began;
-  const size_t begun = first_event_;
+  const size_t begun = first_event_position_;
   const size_t ended = lab_.events().position();
   if (const auto schedule = evidence_.record.schedule())
     save_and_shrink_schedule(test_case, trial, case_dir, *schedule, result);
-  const bool known = trial.known_red || (options.as_expected && options.as_expected(result));
+  const bool known = trial.known_red || (options.is_expected_failure && options.is_expected_failure(result));
   if (result.failed() && !lab_.interrupted() && !known)
     write_case_bundle(test_case, case_dir, begun, ended, result);
   else
-    bundle_.drop();
+    bundle_.discard_collected_files();
   return result;
 }
 
 std::string Worker::reason_to_retry(const CaseResult& result, bool first) {
-  if (!can_go_on()) return {};
-  const Pace pace = lab_.clock() != nullptr ? lab_.clock()->pace() : Pace();
-  std::string doubt = doubt_of_clock(result, pace, clock_lag_);
+  if (!can_continue()) return {};
+  const ClockSpeed pace = lab_.clock() != nullptr ? lab_.clock()->clock_speed() : ClockSpeed();
+  std::string doubt = clock_lag_reason(result, pace, clock_lag_);
   if (!doubt.empty()) {
-    pace_ = slower(pace);
+    next_clock_speed_ = slower_speed(pace);
     return doubt;
   }
   return first && result.failure == FailureClass::infra ? result.reason() : "";
@@ -226,28 +228,28 @@ void Worker::save_and_shrink_schedule(const RegisteredCase& test_case, const Tri
   const FailureSignature first = signature_of(result);
   int tries = 0;
   const auto fails_again = [&](const Schedule& faults) {
-    if (!can_go_on()) return false;
+    if (!can_continue()) return false;
     const fs::path dir = fs::path(case_dir) += fmt::format(".smaller{}", ++tries);
     fs::create_directory(dir);
-    const CaseResult again = attempt(test_case, trial, dir, &faults);
-    lab_.events().add(0, event_type::kSmallerSchedule,
+    const CaseResult again = run_attempt(test_case, trial, dir, &faults);
+    lab_.events().add(0, event_type::kShorterScheduleReproduced,
                       {{"schedule", to_json(faults)},
                        {"verdict", name_of(again.verdict)},
-                       {"same", still_fails(again, first)},
+                       {"same", fails_in_same_way(again, first)},
                        {"reason", again.reason()}});
-    return still_fails(again, first);
+    return fails_in_same_way(again, first);
   };
-  const Schedule smallest = shrink(schedule, options.shrink, fails_again);
+  const Schedule smallest = shrink(schedule, options.max_shrink_tries, fails_again);
   if (tries == 0) return;
   // If no smaller schedule failed, rerun the original one to find out whether the failure reproduces at all.
   const bool repeatable = smallest != schedule || fails_again(schedule);
-  if (!repeatable && !can_go_on()) return;
+  if (!repeatable && !can_continue()) return;
   const fs::path file = case_dir / "schedule-smallest.json";
   write_file(file, json_text(to_json(smallest), 2) + "\n");
   const std::string command =
-      command_of({test_case.full_name(), file, options.seed + trial.repetition, options.flavour,
-                  options.topology.empty() ? kShortTimeouts : options.topology});
-  result.messages.push_back({text_of_smallest(schedule, smallest, repeatable, tries, command)});
+      rerun_command_for({test_case.full_name(), file, options.seed + trial.repetition, options.flavour,
+                         options.topology.empty() ? kShortTimeoutsTopology : options.topology});
+  result.messages.push_back({shrink_result_message(schedule, smallest, repeatable, tries, command)});
 }
 
 void Worker::write_case_bundle(const RegisteredCase& test_case, const fs::path& case_dir, size_t from,
@@ -259,13 +261,15 @@ void Worker::write_case_bundle(const RegisteredCase& test_case, const fs::path& 
     BundleSource source;
     source.run = &lab_.result();
     source.result = &result;
-    source.kernel = &lab_.kernel(flavour_in(spec, options.flavour));
+    source.kernel = &lab_.kernel(effective_flavour(spec, options.flavour));
     // The build directory of the swapped modules also has a bootable kernel, so the bundle needs only that
     // build.
     std::optional<KernelBuild> of_modules;
-    if (modules_)
-      source.kernel = &of_modules.emplace(read_kernel(
-          modules_->dir, KernelRef(modules_->flavour).with_variant(modules_->part).name(), "build it again"));
+    if (modules_to_swap_in_)
+      source.kernel = &of_modules.emplace(
+          read_kernel(modules_to_swap_in_->dir,
+                      KernelRef(modules_to_swap_in_->flavour).with_variant(modules_to_swap_in_->part).name(),
+                      "build it again"));
     for (const auto& [node, flavour] : result.kernels) source.kernels[node] = &lab_.kernel(flavour);
     source.images.push_back(&lab_.image("default"));
     if (topology.image != "default") source.images.push_back(&lab_.image(topology.image));
@@ -274,19 +278,20 @@ void Worker::write_case_bundle(const RegisteredCase& test_case, const fs::path& 
     source.events = lab_.events().since(from, [](const Event&) { return true; });
     source.events.resize(std::min(source.events.size(), to - from));
     source.case_dir = case_dir;
-    source.repro = {{"case", test_case.full_name()},
-                    {"kernel", source.kernel->flavour},
-                    {"topology", topology.file.filename().native()},
-                    {"seed", result.seed},
-                    {"schedule", fs::exists(case_dir / "schedule.json") ? "case/schedule.json" : ""},
-                    {"no_faults", options.no_faults},
-                    {"naive_disk", options.naive_disk},
-                    {"accel", name_of(lab_.accel())},
-                    {"failure", nlohmann::ordered_json(nlohmann::json(signature_of(result)))}};
-    bundle_.leave(source, result);
+    source.rerun_parameters = {
+        {"case", test_case.full_name()},
+        {"kernel", source.kernel->flavour},
+        {"topology", topology.file.filename().native()},
+        {"seed", result.seed},
+        {"schedule", fs::exists(case_dir / "schedule.json") ? "case/schedule.json" : ""},
+        {"no_faults", options.no_faults},
+        {"naive_disk", options.naive_disk},
+        {"accel", name_of(lab_.accel())},
+        {"failure", nlohmann::ordered_json(nlohmann::json(signature_of(result)))}};
+    bundle_.finish(source, result);
   } catch (const std::exception& error) {
     fmt::print(stderr, "o2lab: {}: no bundle: {}\n", test_case.full_name(), error.what());
-    bundle_.drop();
+    bundle_.discard_collected_files();
   }
 }
 

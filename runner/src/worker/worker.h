@@ -18,7 +18,7 @@ namespace o2lab {
 int serve_trials(const RunOptions& options, const StopFd& stop, int number, int fd);
 
 /// Returns the case with the trial's overrides applied: Trial::kernel and Trial::boots.
-RegisteredCase case_for(RegisteredCase one, const Trial& trial);
+RegisteredCase case_with_trial_overrides(RegisteredCase one, const Trial& trial);
 
 /// Runs cases in one lab, one after another.
 class Worker {
@@ -34,18 +34,18 @@ class Worker {
   void expectation_failed(const std::string& text, const char* file, int line);
 
   LabContext& lab() { return lab_; }
-  bool can_go_on() const { return !lab_.interrupted() && lab_.broken().empty(); }
+  bool can_continue() const { return !lab_.interrupted() && lab_.unusable_reason().empty(); }
   /// Describes what the running case is doing, for progress output. Thread-safe.
-  std::string doing();
+  std::string progress_text();
   /// Powers off all nodes and sets the totals of the run. Call it after the last case.
   void finish();
 
  private:
-  ClusterSource& source_for(const RegisteredCase& test_case);
+  ClusterSource& cluster_source_for(const RegisteredCase& test_case);
   /// Creates a new directory for a case below the run's cases/.
   fs::path new_case_dir(const std::string& name) const;
-  CaseResult attempt(const RegisteredCase& test_case, const Trial& trial, const fs::path& case_dir,
-                     const Schedule* replayed);
+  CaseResult run_attempt(const RegisteredCase& test_case, const Trial& trial, const fs::path& case_dir,
+                         const Schedule* replayed);
   /// Returns why the last attempt does not count and must be repeated; empty if it counts. If the lab clock
   /// may have caused the failure, the next attempt uses a slower one.
   std::string reason_to_retry(const CaseResult& result, bool first);
@@ -59,14 +59,14 @@ class Worker {
 
   LabContext lab_;
   CaseEvidence evidence_;
-  LiveCluster live_;
-  FreshCluster fresh_;
-  SwappedCluster swapped_;
+  LiveCluster live_cluster_;
+  FreshCluster fresh_source_;
+  ModuleSwapCluster module_swap_source_;
   CaseBundle bundle_;
-  std::optional<ModulePrefix> modules_;  ///< modules to swap in; empty: the kernel's own
-  size_t first_event_ = 0;               ///< position of the last attempt's first event
-  Duration clock_lag_{};  ///< how far the nodes lagged behind the lab clock in the last attempt
-  Pace pace_;             ///< the clock speed for the next attempt
+  std::optional<ModulePrefix> modules_to_swap_in_;  ///< modules to swap in; empty: the kernel's own
+  size_t first_event_position_ = 0;                 ///< position of the last attempt's first event
+  Duration clock_lag_{};         ///< how far the nodes lagged behind the lab clock in the last attempt
+  ClockSpeed next_clock_speed_;  ///< the clock speed for the next attempt
 };
 
 }  // namespace o2lab

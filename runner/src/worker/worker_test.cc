@@ -10,8 +10,8 @@ TEST(CaseForTrial, AppliesTheKernelAndForcesABoot) {
   RegisteredCase one;
   one.spec.also_on = {"lab"};
   for (const char* kernel : {"lab", "lab@none"}) {
-    const RegisteredCase here = case_for(one, {.kernel = kernel, .boots = true});
-    EXPECT_EQ(flavour_in(here.spec, "lab"), kernel);
+    const RegisteredCase here = case_with_trial_overrides(one, {.kernel = kernel, .boots = true});
+    EXPECT_EQ(effective_flavour(here.spec, "lab"), kernel);
     EXPECT_TRUE(here.spec.fresh) << kernel
                                  << ": both kernels must boot instead of using separate checkpoints";
   }

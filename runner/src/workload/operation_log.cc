@@ -40,7 +40,7 @@ History::History(const std::vector<Node*>& nodes, WaitHub& hub, const HistoryPla
     : hub_(hub), plan_(plan), log_(log, std::ios::app) {
   const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(plan.pause).count();
   for (Node* node : nodes) {
-    Source& source = sources_[node->number()];
+    Source& source = workload_by_node_[node->number()];
     source.node = node;
     source.process = node->start(
         fmt::format("exec o2work history {} --node {} --threads {} --pause-ms {} --seed {}{}", plan.directory,
@@ -49,12 +49,12 @@ History::History(const std::vector<Node*>& nodes, WaitHub& hub, const HistoryPla
   }
   hub_.wait("the workload to be ready on every node", Deadline::in(180s), [this] {
     std::string waiting;
-    for (auto& [number, source] : sources_) {
+    for (auto& [number, source] : workload_by_node_) {
       if (!source.process->running()) source.process->wait(Deadline::in(1s)).check();
       const std::lock_guard lock(mutex_);
       if (!source.ready) waiting += " " + source.node->name();
     }
-    return Seen{waiting.empty(), "not ready:" + waiting};
+    return PredicateResult{waiting.empty(), "not ready:" + waiting};
   });
 }
 
@@ -73,12 +73,13 @@ void History::handle_line(Source& source, const StampedLine& line) {
 std::vector<HistoryOp> History::ops() const {
   const std::lock_guard lock(mutex_);
   std::vector<HistoryOp> all;
-  for (const auto& [number, source] : sources_) all.insert(all.end(), source.ops.begin(), source.ops.end());
+  for (const auto& [number, source] : workload_by_node_)
+    all.insert(all.end(), source.ops.begin(), source.ops.end());
   return all;
 }
 
 void History::wait_for(int node, size_t more, Duration limit) {
-  Source& source = sources_.at(node);
+  Source& source = workload_by_node_.at(node);
   const auto done = [&] {
     const std::lock_guard lock(mutex_);
     return source.done;
@@ -87,16 +88,16 @@ void History::wait_for(int node, size_t more, Duration limit) {
   hub_.wait(fmt::format("node{} to end {} more operations", node, more), Deadline::in(limit), [&] {
     if (!source.process->running()) source.process->wait(Deadline::in(1s)).check();
     const size_t now = done();
-    return Seen{now >= goal, fmt::format("{} ended, wanted {}", now, goal)};
+    return PredicateResult{now >= goal, fmt::format("{} ended, wanted {}", now, goal)};
   });
 }
 
 void History::stop() {
-  for (const auto& [number, source] : sources_)
-    if (!source.process->running() || !source.node->running()) broken_off_.insert(number);
-  for (auto& [number, source] : sources_)
+  for (const auto& [number, source] : workload_by_node_)
+    if (!source.process->running() || !source.node->running()) nodes_that_ended_early_.insert(number);
+  for (auto& [number, source] : workload_by_node_)
     if (source.node->running()) source.process->close_stdin();
-  for (auto& [number, source] : sources_)
+  for (auto& [number, source] : workload_by_node_)
     if (source.node->running()) source.process->wait(Deadline::in(60s));
 }
 

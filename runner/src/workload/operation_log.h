@@ -34,7 +34,7 @@ class History {
  public:
   /// Returns when all threads have created their files.
   History(const std::vector<Node*>& nodes, WaitHub& hub, const HistoryPlan& plan, const fs::path& log);
-  ~History() { hub_.letting_go(); }
+  ~History() { hub_.before_release(); }
   History(const History&) = delete;
   History& operator=(const History&) = delete;
 
@@ -47,9 +47,9 @@ class History {
   /// without an end.
   void stop();
   /// Returns the nodes whose workload had ended before stop(), for example because the node died.
-  const std::set<int>& broken_off() const { return broken_off_; }
-  //ALIAS /// Name in earlier releases.
-  //ALIAS const std::set<int>& broken_off() const { return nodes_that_ended_early(); }
+  const std::set<int>& nodes_that_ended_early() const { return nodes_that_ended_early_; }
+  /// Name in earlier releases.
+  const std::set<int>& broken_off() const { return nodes_that_ended_early(); }
   /// Reads every object (file, file region or attribute) of the workload on the node `reader`, and returns
   /// the versions found.
   HistoryState read(Node& reader) const;
@@ -69,10 +69,10 @@ class History {
   HistoryPlan plan_;
   mutable std::mutex mutex_;
   std::ofstream log_;
-  std::set<int> broken_off_;
+  std::set<int> nodes_that_ended_early_;
   // The workload process of each node. This member is declared last, because the threads that read the
   // processes' output use the other members.
-  std::map<int, Source> sources_;
+  std::map<int, Source> workload_by_node_;
 };
 
 /// Parses one output line of `o2work history`. A start line appends an operation to `ops`; an end line

@@ -15,11 +15,11 @@ namespace {
 using Kind = HistoryViolation::Kind;
 using Violations = std::vector<HistoryViolation>;
 
-bool is_look(const HistoryOp& op) {
+bool is_attribute_read(const HistoryOp& op) {
   return op.kind == "look";
 }
 
-bool is_race(const HistoryOp& op) {
+bool is_unlocked_block_access(const HistoryOp& op) {
   return op.kind.starts_with("race_");
 }
 
@@ -34,7 +34,7 @@ struct ObjectState {
 };
 
 /// Returns the node number in an object name, such as 3 for "mode-3-1". Returns 0 for a name of another form.
-int writer_of(const std::string& object) {
+int writer_node_of_object(const std::string& object) {
   int node = 0;
   const size_t dash = object.find('-');
   return dash != std::string::npos && std::sscanf(object.c_str() + dash, "-%d-", &node) == 1 ? node : 0;
@@ -44,11 +44,11 @@ std::map<std::string, ObjectState> single_writer_objects(const std::vector<Histo
                                                          const std::set<int>& dead_nodes) {
   std::map<std::string, ObjectState> out;
   for (const HistoryOp& op : ops) {
-    if (op.version < 0 || op.kind == "count" || is_race(op)) continue;
+    if (op.version < 0 || op.kind == "count" || is_unlocked_block_access(op)) continue;
     ObjectState& object = out[op.object];
     object.begun = std::max(object.begun, op.version);
     if (!op.ended) object.open = true;
-    if (dead_nodes.count(op.node) > 0) object.unreported = kUnheard;
+    if (dead_nodes.count(op.node) > 0) object.unreported = kMaxUnreportedOps;
     // An unsynced change may be lost when its node dies.
     const bool durable = op.kind != "set" || dead_nodes.count(op.node) == 0;
     if (!op.ok() || !durable || op.version < object.acked) continue;
@@ -59,8 +59,8 @@ std::map<std::string, ObjectState> single_writer_objects(const std::vector<Histo
   // read them.
   for (const HistoryOp& op : ops) {
     const auto object = out.find(op.object);
-    if (!is_look(op) || !op.ok() || object == out.end() || op.node == writer_of(op.object) ||
-        op.seen <= object->second.acked)
+    if (!is_attribute_read(op) || !op.ok() || object == out.end() ||
+        op.node == writer_node_of_object(op.object) || op.seen <= object->second.acked)
       continue;
     object->second.acked = op.seen;
     object->second.last_acked = &op;
@@ -70,10 +70,10 @@ std::map<std::string, ObjectState> single_writer_objects(const std::vector<Histo
 
 /// Explains why a version must have survived, such as "node1 thread 2 operation 17 (set mode-1-2) had made
 /// version 5 safe".
-std::string durability_evidence(const ObjectState& object) {
+std::string describe_why_version_is_durable(const ObjectState& object) {
   return fmt::format("{} had {} version {}{}", object.last_acked->text(),
-                     is_look(*object.last_acked) ? "seen" : "made", object.acked,
-                     is_look(*object.last_acked) ? "" : " safe");
+                     is_attribute_read(*object.last_acked) ? "seen" : "made", object.acked,
+                     is_attribute_read(*object.last_acked) ? "" : " safe");
 }
 
 void check_single_writer_states(const std::map<std::string, ObjectState>& objects, int reader,
@@ -88,8 +88,9 @@ void check_single_writer_states(const std::map<std::string, ObjectState>& object
       out.push_back({Kind::changed_data, fmt::format("{} is torn as node{} reads it, after {}", name, reader,
                                                      object.last_acked->text())});
     else if (found->second >= 0 && found->second < object.acked)
-      out.push_back({Kind::lost_write, fmt::format("{} has version {} as node{} reads it, but {}", name,
-                                                   found->second, reader, durability_evidence(object))});
+      out.push_back(
+          {Kind::lost_write, fmt::format("{} has version {} as node{} reads it, but {}", name, found->second,
+                                         reader, describe_why_version_is_durable(object))});
     else if (found->second > object.begun + object.unreported)
       out.push_back(
           {Kind::changed_data, fmt::format("{} has version {} as node{} reads it, which nobody wrote", name,
@@ -98,10 +99,10 @@ void check_single_writer_states(const std::map<std::string, ObjectState>& object
 }
 
 /// Checks that a thread reads back its own last write. No other thread writes these objects.
-void check_own_reads(const std::vector<HistoryOp>& ops, Violations& out) {
+void check_threads_read_own_writes(const std::vector<HistoryOp>& ops, Violations& out) {
   std::map<std::string, int64_t> last;
   for (const HistoryOp& op : ops) {
-    if (op.object == "counter" || is_look(op) || is_race(op)) continue;
+    if (op.object == "counter" || is_attribute_read(op) || is_unlocked_block_access(op)) continue;
     if (op.version >= 0)
       last[op.object] = op.version;
     else if (op.ok() && op.seen != last[op.object])
@@ -113,16 +114,17 @@ void check_own_reads(const std::vector<HistoryOp>& ops, Violations& out) {
 
 /// Checks that a thread never reads an older version than one that it has already seen or that the writer has
 /// announced.
-void check_looks(const std::vector<HistoryOp>& ops, const std::map<std::string, ObjectState>& objects,
-                 const std::set<int>& dead_nodes, Violations& out) {
+void check_attribute_reads_not_stale(const std::vector<HistoryOp>& ops,
+                                     const std::map<std::string, ObjectState>& objects,
+                                     const std::set<int>& dead_nodes, Violations& out) {
   std::map<std::pair<int, int>, HistoryState> seen;  // by node and thread
   for (const HistoryOp& op : ops) {
-    if (!is_look(op) || !op.ok()) continue;
+    if (!is_attribute_read(op) || !op.ok()) continue;
     int64_t& last = seen[{op.node, op.thread}][op.object];
     const int64_t known = std::max(last, op.board);
     last = std::max(last, op.seen);
     const auto object = objects.find(op.object);
-    const bool writer_died = dead_nodes.count(writer_of(op.object)) > 0;
+    const bool writer_died = dead_nodes.count(writer_node_of_object(op.object)) > 0;
     const int64_t durable = object == objects.end() ? 0 : object->second.acked;
     const int64_t wanted = writer_died ? std::min(known, durable) : known;
     if (op.seen < 0 && !writer_died)
@@ -138,8 +140,9 @@ void check_looks(const std::vector<HistoryOp>& ops, const std::map<std::string, 
 
 /// Checks that each lock holder increments the counter by one. A node that died may have incremented it
 /// without reporting.
-void check_counts(const std::vector<HistoryOp>& ops, const std::map<int, HistoryState>& states,
-                  const std::set<int>& dead_nodes, Violations& out) {
+void check_shared_counter_increments(const std::vector<HistoryOp>& ops,
+                                     const std::map<int, HistoryState>& states,
+                                     const std::set<int>& dead_nodes, Violations& out) {
   std::map<int64_t, const HistoryOp*> by_value;
   std::map<std::pair<int, int>, const HistoryOp*> last;  // by node and thread
   // A failed increment of the counter may still have taken effect. The failure itself is reported separately.
@@ -148,7 +151,7 @@ void check_counts(const std::vector<HistoryOp>& ops, const std::map<int, History
   std::set<std::pair<int, int>> dead_threads;
   for (const HistoryOp& op : ops)
     if (dead_nodes.count(op.node) > 0) dead_threads.emplace(op.node, op.thread);
-  unreported += kUnheard * static_cast<int64_t>(dead_threads.size());
+  unreported += kMaxUnreportedOps * static_cast<int64_t>(dead_threads.size());
   const auto check_board = [&](const HistoryOp& op) {
     // A node that died may have updated the "board" (the second copy of the counter), completely or in part.
     if (op.board != op.seen && (unreported == 0 || (op.board != op.seen + 1 && op.board != -1)))
@@ -232,10 +235,10 @@ std::vector<HistoryViolation> check_history(const std::vector<HistoryOp>& ops,
       out.push_back({Kind::failed, fmt::format("{} ended with {}", op.text(), op.result)});
   const std::map<std::string, ObjectState> objects = single_writer_objects(ops, dead_nodes);
   for (const auto& [reader, state] : states) check_single_writer_states(objects, reader, state, out);
-  check_own_reads(ops, out);
-  check_looks(ops, objects, dead_nodes, out);
-  check_races(ops, states, dead_nodes, out);
-  check_counts(ops, states, dead_nodes, out);
+  check_threads_read_own_writes(ops, out);
+  check_attribute_reads_not_stale(ops, objects, dead_nodes, out);
+  check_unlocked_block_accesses(ops, states, dead_nodes, out);
+  check_shared_counter_increments(ops, states, dead_nodes, out);
   for (auto state = states.begin(); state != states.end(); ++state)
     for (const auto& [object, version] : states.begin()->second) {
       const auto other = state->second.find(object);

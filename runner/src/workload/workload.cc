@@ -59,7 +59,8 @@ void Appender::wait_for(int64_t more, Duration limit) {
   hub_.wait(fmt::format("{} to acknowledge {} more records of {}", node_.name(), more, file_),
             Deadline::in(limit), [&] {
               if (!process_->running()) process_->wait(Deadline::in(1s)).check();
-              return Seen{acknowledged() >= goal, fmt::format("record {}, wanted {}", acknowledged(), goal)};
+              return PredicateResult{acknowledged() >= goal,
+                                     fmt::format("record {}, wanted {}", acknowledged(), goal)};
             });
 }
 
@@ -75,7 +76,7 @@ FileLock::FileLock(Node& node, WaitHub& hub, const std::string& file, LockKind k
     if (line.text.rfind("locked ", 0) != 0) return;
     {
       const std::lock_guard lock(mutex_);
-      granted_ = line.at;
+      granted_at_ = line.at;
     }
     hub_.notify();
   });
@@ -83,18 +84,18 @@ FileLock::FileLock(Node& node, WaitHub& hub, const std::string& file, LockKind k
 
 bool FileLock::granted() const {
   const std::lock_guard lock(mutex_);
-  return granted_.has_value();
+  return granted_at_.has_value();
 }
 
 TimePoint FileLock::granted_at() const {
   const std::lock_guard lock(mutex_);
-  return granted_.value_or(TimePoint());
+  return granted_at_.value_or(TimePoint());
 }
 
 void FileLock::wait_granted(Duration limit) {
   hub_.wait(fmt::format("{} to get the lock on {}", node_.name(), file_), Deadline::in(limit), [&] {
     if (!process_->running()) process_->wait(Deadline::in(1s)).check();
-    return Seen{granted(), "it waits"};
+    return PredicateResult{granted(), "it waits"};
   });
 }
 

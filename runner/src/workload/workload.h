@@ -27,7 +27,7 @@ struct AckedFile {
 class Appender {
  public:
   Appender(Node& node, WaitHub& hub, const std::string& file, Duration pause);
-  ~Appender() { hub_.letting_go(); }
+  ~Appender() { hub_.before_release(); }
   Appender(const Appender&) = delete;
   Appender& operator=(const Appender&) = delete;
 
@@ -73,7 +73,7 @@ enum class LockKind {
 class FileLock {
  public:
   FileLock(Node& node, WaitHub& hub, const std::string& file, LockKind kind = LockKind::flock);
-  ~FileLock() { hub_.letting_go(); }
+  ~FileLock() { hub_.before_release(); }
   FileLock(const FileLock&) = delete;
   FileLock& operator=(const FileLock&) = delete;
 
@@ -87,7 +87,7 @@ class FileLock {
   WaitHub& hub_;
   std::string file_;
   mutable std::mutex mutex_;
-  std::optional<TimePoint> granted_;
+  std::optional<TimePoint> granted_at_;
   std::unique_ptr<RemoteProcess> process_;  // declared last, as its thread uses the members above
 };
 

@@ -5,7 +5,7 @@
 
 namespace o2lab {
 
-CaseSpec booted_spec(int nodes) {
+CaseSpec boot_only_case_spec(int nodes) {
   CaseSpec spec;
   spec.suite = "bench";
   spec.nodes = nodes;
@@ -14,12 +14,12 @@ CaseSpec booted_spec(int nodes) {
   return spec;
 }
 
-Cluster& boot_until_answered(ManualLab& lab, int nodes, double& seconds) {
-  Cluster& cluster = lab.boot(booted_spec(nodes));
+Cluster& boot_nodes_and_time_first_command(ManualLab& lab, int nodes, double& seconds) {
+  Cluster& cluster = lab.boot(boot_only_case_spec(nodes));
   on_each(cluster.nodes(), [](Node& node) { node.sh("true"); });
   const TimePoint answered = Clock::now();
   TimePoint requested = answered;
-  for (const Node* node : cluster.nodes()) requested = std::min(requested, node->asked_at());
+  for (const Node* node : cluster.nodes()) requested = std::min(requested, node->power_on_time());
   seconds = to_seconds(answered - requested);
   return cluster;
 }

@@ -21,7 +21,7 @@ struct TimedRun : testing::Test {
 
   std::string error_of(const std::string& script, Duration limit) {
     try {
-      timed_run({"sh", "-c", script}, out, limit, stop);
+      time_command_in_seconds({"sh", "-c", script}, out, limit, stop);
     } catch (const Error& error) {
       return error.what();
     }
@@ -30,7 +30,7 @@ struct TimedRun : testing::Test {
 };
 
 TEST_F(TimedRun, MeasuresTheProgram) {
-  const double seconds = timed_run({"sleep", "0.3"}, out, 30s, stop);
+  const double seconds = time_command_in_seconds({"sleep", "0.3"}, out, 30s, stop);
   EXPECT_GE(seconds, 0.3);
   EXPECT_LT(seconds, 20);
 }
@@ -46,7 +46,7 @@ TEST_F(TimedRun, KillsTheProcessGroupOnTimeout) {
   WaitHub hub;
   hub.wait("the program's child to end", Deadline::in(20s), [&] {
     const std::string stat = read_file_or_empty(fmt::format("/proc/{}/stat", child));
-    return Seen{stat.empty() || contains(stat, ") Z "), "runs"};
+    return PredicateResult{stat.empty() || contains(stat, ") Z "), "runs"};
   });
 }
 
@@ -74,38 +74,38 @@ struct PeerComparisonTest : testing::Test {
 };
 
 TEST_F(PeerComparisonTest, AlternatesTheOrderAndRecordsTheRatio) {
-  PeerComparison peer("a / b", "b", "", stop);
+  OtherToolComparison peer("a / b", "b", "", stop);
   EXPECT_EQ(peer.measure(ours, theirs, true), "2.00 s, b 8.00 s (0.250)");
   peer.measure(ours, theirs, true);
   EXPECT_EQ(order, "otto");
   EXPECT_THAT(peer.metric().values, ElementsAre(0.25, 0.25));
-  EXPECT_TRUE(peer.metric().ok());
+  EXPECT_TRUE(peer.metric().meets_goal());
 }
 
 TEST_F(PeerComparisonTest, IgnoresTheWarmUp) {
-  PeerComparison peer("a / b", "b", "", stop);
+  OtherToolComparison peer("a / b", "b", "", stop);
   EXPECT_THAT(peer.measure(ours, theirs, false), HasSubstr("(0.250)"));
   EXPECT_FALSE(peer.metric().measured());
 }
 
 TEST_F(PeerComparisonTest, SkipsAMissingPeer) {
-  PeerComparison peer("a / b", "b", "no b: get one", stop);
+  OtherToolComparison peer("a / b", "b", "no b: get one", stop);
   EXPECT_EQ(peer.measure(ours, theirs, true), "not compared with b");
   EXPECT_EQ(order, "");
-  EXPECT_EQ(peer.metric().missing, "no b: get one");
+  EXPECT_EQ(peer.metric().unavailable_reason, "no b: get one");
 }
 
 TEST_F(PeerComparisonTest, ReportsAFailingPeer) {
-  PeerComparison peer("a / b", "b", "", stop);
+  OtherToolComparison peer("a / b", "b", "", stop);
   peer.measure(ours, theirs, true);
   const auto failing = []() -> double { fail(ErrorKind::infra, "b: exit 1: no room"); };
   EXPECT_EQ(peer.measure(ours, failing, true), "b failed: b: exit 1: no room");
   EXPECT_FALSE(peer.metric().measured());
-  EXPECT_THAT(bench_table({peer.metric()}), HasSubstr("b: exit 1: no room"));
+  EXPECT_THAT(format_benchmark_table({peer.metric()}), HasSubstr("b: exit 1: no room"));
 }
 
 TEST_F(PeerComparisonTest, PropagatesOwnErrorsAndInterruptions) {
-  PeerComparison peer("a / b", "b", "", stop);
+  OtherToolComparison peer("a / b", "b", "", stop);
   const auto failing = []() -> double { fail(ErrorKind::infra, "interrupted"); };
   EXPECT_THROW(peer.measure(failing, theirs, true), Error);
   stop.raise();

@@ -12,10 +12,10 @@ namespace o2lab {
 
 namespace {
 
-constexpr int kVictim = 2;
-constexpr int kSurvivor = 1;
+constexpr int kKilledNodeNumber = 2;
+constexpr int kSurvivingNodeNumber = 1;
 
-CaseSpec two_configured_nodes() {
+CaseSpec two_node_o2cb_case_spec() {
   CaseSpec spec;
   spec.suite = "bench";
   spec.topology = "two-node";
@@ -34,7 +34,7 @@ uint64_t last_heartbeat_sequence(Cluster& cluster, const HeartbeatRegion& region
 
 }  // namespace
 
-double BenchRecorders::recovery(Cluster& cluster) {
+double RecordingOverheadBenchmark::kill_node_and_time_recovery(Cluster& cluster) {
   // The waits below use a separate WaitHub. The lab's own WaitHub would treat the deliberate kill as an
   // unexpected node death and abort them.
   WaitHub hub;
@@ -42,8 +42,8 @@ double BenchRecorders::recovery(Cluster& cluster) {
     if (stop_.raised()) return Error(ErrorKind::infra, "interrupted");
     return std::nullopt;
   });
-  Node& victim = cluster.node(kVictim);
-  Node& survivor = cluster.node(kSurvivor);
+  Node& victim = cluster.node(kKilledNodeNumber);
+  Node& survivor = cluster.node(kSurvivingNodeNumber);
   FileLock held(victim, hub, "/mnt/lock");
   held.wait_granted(60s);
   FileLock wanted(survivor, hub, "/mnt/lock");
@@ -52,11 +52,11 @@ double BenchRecorders::recovery(Cluster& cluster) {
   // The node is killed right after one of its disk heartbeats. The survivor's timeout starts at the last
   // heartbeat, so this makes the recovery times comparable.
   const HeartbeatRegion region = lab_.o2cb().heartbeat_region(survivor);
-  const uint64_t before = last_heartbeat_sequence(cluster, region, kVictim);
+  const uint64_t before = last_heartbeat_sequence(cluster, region, kKilledNodeNumber);
   hub.wait(
       "a heartbeat of the node that will be killed", Deadline::in(30s),
       [&] {
-        return Seen{last_heartbeat_sequence(cluster, region, kVictim) != before, "none"};
+        return PredicateResult{last_heartbeat_sequence(cluster, region, kKilledNodeNumber) != before, "none"};
       },
       5ms);
   const TimePoint killed = Clock::now();
@@ -70,58 +70,63 @@ double BenchRecorders::recovery(Cluster& cluster) {
   return seconds;
 }
 
-BenchRecorders::Run BenchRecorders::run(bool record) {
-  Cluster& cluster = lab_.boot(two_configured_nodes(), record);
-  const auto own = own_cpu();
-  const auto paths = cluster.paths_cpu_time();
+RecordingOverheadBenchmark::PhaseTimes RecordingOverheadBenchmark::time_mount_and_recovery(bool record) {
+  Cluster& cluster = lab_.boot(two_node_o2cb_case_spec(), record);
+  const auto own = own_cpu_time();
+  const auto paths = cluster.disk_paths_cpu_time();
   const auto qemu = cluster.cpu_time();
   const TimePoint begun = Clock::now();
   lab_.o2cb().start_heartbeat_everywhere(cluster.nodes());
   const TimePoint beats = Clock::now();
-  lab_.o2cb().mount_over_heartbeat(cluster.nodes());
-  Run out;
-  out.heartbeat = to_seconds(beats - begun);
-  out.mount = to_seconds(Clock::now() - beats);
-  out.recovery = recovery(cluster);
-  out.runner = to_seconds(own_cpu() - own);
-  out.paths = to_seconds(cluster.paths_cpu_time() - paths);
-  out.qemu = to_seconds(cluster.cpu_time() - qemu);
+  lab_.o2cb().mount_with_running_heartbeat(cluster.nodes());
+  PhaseTimes out;
+  out.heartbeat_seconds = to_seconds(beats - begun);
+  out.mount_seconds = to_seconds(Clock::now() - beats);
+  out.recovery_seconds = kill_node_and_time_recovery(cluster);
+  out.runner_cpu_seconds = to_seconds(own_cpu_time() - own);
+  out.nbdkit_cpu_seconds = to_seconds(cluster.disk_paths_cpu_time() - paths);
+  out.qemu_cpu_seconds = to_seconds(cluster.cpu_time() - qemu);
   return out;
 }
 
-std::string BenchRecorders::run_round() {
+std::string RecordingOverheadBenchmark::run_round() {
   // The runs with and without recording take turns to go first, so that a drift in host speed favours
   // neither.
-  const bool with_first = with_.size() % 2 == 0;
+  const bool with_first = runs_with_recording_.size() % 2 == 0;
   for (const bool record : {with_first, !with_first}) {
-    Run done = run(record);
-    (record ? with_ : without_).push_back(done);
+    PhaseTimes done = time_mount_and_recovery(record);
+    (record ? runs_with_recording_ : runs_without_recording_).push_back(done);
   }
-  const Run& with = with_.back();
-  const Run& without = without_.back();
-  const double ratio = with.time() / without.time();
-  time_.values.push_back(ratio);
-  cpu_.values.push_back((with.runner + with.paths - without.runner - without.paths) / with.qemu);
+  const PhaseTimes& with = runs_with_recording_.back();
+  const PhaseTimes& without = runs_without_recording_.back();
+  const double ratio = with.total_seconds() / without.total_seconds();
+  time_overhead_.values.push_back(ratio);
+  cpu_overhead_.values.push_back((with.runner_cpu_seconds + with.nbdkit_cpu_seconds -
+                                  without.runner_cpu_seconds - without.nbdkit_cpu_seconds) /
+                                 with.qemu_cpu_seconds);
   return fmt::format(
       "heartbeat {:.2f} s with switch and recorders, {:.2f} s without; mount {:.2f} s and {:.2f} s; recovery {:.2f} s and {:.2f} s ({:.3f}); CPU of runner {:.2f} s and {:.2f} s, of nbdkit {:.2f} s and {:.2f} s",
-      with.heartbeat, without.heartbeat, with.mount, without.mount, with.recovery, without.recovery, ratio,
-      with.runner, without.runner, with.paths, without.paths);
+      with.heartbeat_seconds, without.heartbeat_seconds, with.mount_seconds, without.mount_seconds,
+      with.recovery_seconds, without.recovery_seconds, ratio, with.runner_cpu_seconds,
+      without.runner_cpu_seconds, with.nbdkit_cpu_seconds, without.nbdkit_cpu_seconds);
 }
 
-std::string BenchRecorders::medians() const {
-  if (with_.empty()) return "";
-  const auto median_of = [](const std::vector<Run>& runs, double Run::*field) {
+std::string RecordingOverheadBenchmark::format_median_times() const {
+  if (runs_with_recording_.empty()) return "";
+  const auto median_of = [](const std::vector<PhaseTimes>& runs, double PhaseTimes::*field) {
     std::vector<double> values;
-    for (const Run& one : runs) values.push_back(one.*field);
+    for (const PhaseTimes& one : runs) values.push_back(one.*field);
     return median(values);
   };
   std::string out = "two nodes from mount to recovery, median s with switch and recorders (without)\n";
-  for (const auto& [name, field] :
-       {std::pair{"heartbeat everywhere", &Run::heartbeat}, std::pair{"mount everywhere", &Run::mount},
-        std::pair{"kill to a survivor's write", &Run::recovery}, std::pair{"CPU of the runner", &Run::runner},
-        std::pair{"CPU of nbdkit", &Run::paths}, std::pair{"CPU of QEMU", &Run::qemu}})
-    out += fmt::format("  {:<34} {:>6.3f} ({:.3f})\n", name, median_of(with_, field),
-                       median_of(without_, field));
+  for (const auto& [name, field] : {std::pair{"heartbeat everywhere", &PhaseTimes::heartbeat_seconds},
+                                    std::pair{"mount everywhere", &PhaseTimes::mount_seconds},
+                                    std::pair{"kill to a survivor's write", &PhaseTimes::recovery_seconds},
+                                    std::pair{"CPU of the runner", &PhaseTimes::runner_cpu_seconds},
+                                    std::pair{"CPU of nbdkit", &PhaseTimes::nbdkit_cpu_seconds},
+                                    std::pair{"CPU of QEMU", &PhaseTimes::qemu_cpu_seconds}})
+    out += fmt::format("  {:<34} {:>6.3f} ({:.3f})\n", name, median_of(runs_with_recording_, field),
+                       median_of(runs_without_recording_, field));
   return out;
 }
 

@@ -7,7 +7,7 @@ namespace o2lab {
 
 namespace {
 
-CaseSpec three_nodes(Ready ready) {
+CaseSpec three_node_case_spec(Ready ready) {
   CaseSpec spec;
   spec.suite = "bench";
   spec.topology = "three-node";
@@ -22,7 +22,7 @@ void write_on_every_node(Cluster& cluster) {
 
 }  // namespace
 
-Cluster& restore_or_fail(ManualLab& lab, const CaseSpec& spec) {
+Cluster& restore_checkpoint_or_fail(ManualLab& lab, const CaseSpec& spec) {
   Cluster& cluster = lab.restore(spec);
   if (!lab.came_from_checkpoint())
     fail(
@@ -31,39 +31,40 @@ Cluster& restore_or_fail(ManualLab& lab, const CaseSpec& spec) {
   return cluster;
 }
 
-double BenchReset::time_from_checkpoint(Ready ready) {
+double CheckpointRestoreBenchmark::time_first_write_from_checkpoint(Ready ready) {
   lab_.power_off();
   const TimePoint start = Clock::now();
-  Cluster& cluster = restore_or_fail(lab_, three_nodes(ready));
-  if (ready != Ready::mounted) lab_.o2cb().mount_over_heartbeat(cluster.nodes());
+  Cluster& cluster = restore_checkpoint_or_fail(lab_, three_node_case_spec(ready));
+  if (ready != Ready::mounted) lab_.o2cb().mount_with_running_heartbeat(cluster.nodes());
   write_on_every_node(cluster);
   return to_seconds(Clock::now() - start);
 }
 
-double BenchReset::time_from_boot() {
+double CheckpointRestoreBenchmark::time_first_write_from_boot() {
   lab_.power_off();
   const TimePoint start = Clock::now();
-  write_on_every_node(lab_.boot(three_nodes(Ready::mounted)));
+  write_on_every_node(lab_.boot(three_node_case_spec(Ready::mounted)));
   return to_seconds(Clock::now() - start);
 }
 
-void BenchReset::warm_up() {
-  for (const Ready ready : {Ready::mounted, Ready::heartbeat}) lab_.restore(three_nodes(ready));
+void CheckpointRestoreBenchmark::warm_up() {
+  for (const Ready ready : {Ready::mounted, Ready::heartbeat}) lab_.restore(three_node_case_spec(ready));
 }
 
-std::string BenchReset::run_round() {
+std::string CheckpointRestoreBenchmark::run_round() {
   // Booting and restoring take turns to go first, so that a drift in host speed favours neither.
-  const bool boot_first = round_++ % 2 == 0;
-  double boot = boot_first ? time_from_boot() : 0;
-  const double mounted = time_from_checkpoint(Ready::mounted);
-  const double steady = time_from_checkpoint(Ready::heartbeat);
-  if (!boot_first) boot = time_from_boot();
+  const bool boot_first = round_index_++ % 2 == 0;
+  double boot = boot_first ? time_first_write_from_boot() : 0;
+  const double mounted = time_first_write_from_checkpoint(Ready::mounted);
+  const double steady = time_first_write_from_checkpoint(Ready::heartbeat);
+  if (!boot_first) boot = time_first_write_from_boot();
   lab_.power_off();
-  mounted_.values.push_back(mounted / boot);
-  steady_.values.push_back(steady / boot);
+  mounted_checkpoint_ratio_.values.push_back(mounted / boot);
+  heartbeat_checkpoint_ratio_.values.push_back(steady / boot);
   return fmt::format(
       "first write of three nodes {:.2f} s from boot, {:.2f} s from a checkpoint with the volume mounted ({:.3f}), {:.2f} s from one with steady heartbeat only ({:.3f})",
-      boot, mounted, mounted_.values.back(), steady, steady_.values.back());
+      boot, mounted, mounted_checkpoint_ratio_.values.back(), steady,
+      heartbeat_checkpoint_ratio_.values.back());
 }
 
 }  // namespace o2lab

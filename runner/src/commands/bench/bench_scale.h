@@ -13,16 +13,16 @@ namespace o2lab {
 
 /// Measures the start time of a 16-node cluster relative to a single node, and the host memory used per node.
 /// Both are measured for a cold boot and for a restore from a VM checkpoint.
-class BenchScale {
+class NodeScalingBenchmark {
  public:
-  explicit BenchScale(ManualLab& lab) : lab_(lab) {}
+  explicit NodeScalingBenchmark(ManualLab& lab) : lab_(lab) {}
 
   /// Creates the VM checkpoints that the rounds restore. Must be called once, before the first round.
   void warm_up();
   /// Takes one measurement of each metric. Returns a progress line with the measured values.
   std::string run_round();
   std::vector<BenchMetric> metrics() const {
-    return {restored_.time, restored_.memory, booted_.time, booted_.memory};
+    return {checkpoint_start_.time, checkpoint_start_.memory, cold_boot_start_.time, cold_boot_start_.memory};
   }
 
  private:
@@ -35,18 +35,18 @@ class BenchScale {
     BenchMetric memory;
   };
   /// Starts `nodes` nodes. Returns the cluster, and the seconds until an SSH command completed on every node.
-  std::pair<Cluster&, double> start_nodes(int nodes, bool from_checkpoint);
-  std::string measure(StartMode& mode);
+  std::pair<Cluster&, double> start_and_time_nodes(int nodes, bool from_checkpoint);
+  std::string measure_time_and_memory(StartMode& mode);
 
   ManualLab& lab_;
-  StartMode restored_{"from a checkpoint",
-                      true,
-                      {"16_nodes_restored / (16 x one_node_restored / cores)", 1.15},
-                      {"pss_of_a_restored_node / its_ram, of 16", 0.35}};
-  StartMode booted_{"from boot",
-                    false,
-                    {"16_nodes_booted / (16 x one_node_booted / cores)", 1.15},
-                    {"pss_of_a_booted_node / its_ram, of 16", 0.35}};
+  StartMode checkpoint_start_{"from a checkpoint",
+                              true,
+                              {"16_nodes_restored / (16 x one_node_restored / cores)", 1.15},
+                              {"pss_of_a_restored_node / its_ram, of 16", 0.35}};
+  StartMode cold_boot_start_{"from boot",
+                             false,
+                             {"16_nodes_booted / (16 x one_node_booted / cores)", 1.15},
+                             {"pss_of_a_booted_node / its_ram, of 16", 0.35}};
 };
 
 }  // namespace o2lab

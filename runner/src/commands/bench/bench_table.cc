@@ -14,11 +14,11 @@ namespace o2lab {
 namespace {
 
 /// Rounds a metric to four decimal places for the JSON output.
-double rounded(double value) {
+double round_to_four_decimals(double value) {
   return std::round(value * 10000) / 10000;
 }
 
-double host_number(const std::map<std::string, std::string>& host_values, const char* key) {
+double numeric_host_value(const std::map<std::string, std::string>& host_values, const char* key) {
   const auto found = host_values.find(key);
   return found == host_values.end() ? 0 : std::strtod(found->second.c_str(), nullptr);
 }
@@ -33,11 +33,11 @@ double BenchMetric::max_value() const {
   return *std::max_element(values.begin(), values.end());
 }
 
-bool BenchMetric::ok() const {
-  return !measured() || (bound ? max_value() : ratio()) <= goal;
+bool BenchMetric::meets_goal() const {
+  return !measured() || (limit_applies_to_every_round ? max_value() : median_value()) <= max_acceptable_value;
 }
 
-std::string bench_table(const std::vector<BenchMetric>& metrics) {
+std::string format_benchmark_table(const std::vector<BenchMetric>& metrics) {
   size_t width = 4;
   for (const BenchMetric& metric : metrics) width = std::max(width, metric.name.size());
   std::string out = fmt::format("{:<{}} {:>7} {:>7} {:>7} {:>4} {:>6}  {}\n", "name", width, "ratio", "min",
@@ -45,11 +45,11 @@ std::string bench_table(const std::vector<BenchMetric>& metrics) {
   for (const BenchMetric& metric : metrics)
     if (metric.measured())
       out += fmt::format("{:<{}} {:>7.3f} {:>7.3f} {:>7.3f} {:>4} {:>6.2f}  {}\n", metric.name, width,
-                         metric.ratio(), metric.min_value(), metric.max_value(), metric.values.size(),
-                         metric.goal, metric.ok() ? "yes" : "NO");
+                         metric.median_value(), metric.min_value(), metric.max_value(), metric.values.size(),
+                         metric.max_acceptable_value, metric.meets_goal() ? "yes" : "NO");
     else
       out += fmt::format("{:<{}} {:>7} {:>7} {:>7} {:>4} {:>6.2f}  {}\n", metric.name, width, "-", "-", "-",
-                         0, metric.goal, metric.missing);
+                         0, metric.max_acceptable_value, metric.unavailable_reason);
   return out;
 }
 
@@ -58,26 +58,26 @@ nlohmann::ordered_json bench_json(const std::vector<BenchMetric>& metrics) {
   for (const BenchMetric& metric : metrics)
     if (metric.measured())
       out.push_back({{"name", metric.name},
-                     {"ratio", rounded(metric.ratio())},
-                     {"min", rounded(metric.min_value())},
-                     {"max", rounded(metric.max_value())},
+                     {"ratio", round_to_four_decimals(metric.median_value())},
+                     {"min", round_to_four_decimals(metric.min_value())},
+                     {"max", round_to_four_decimals(metric.max_value())},
                      {"n", metric.values.size()},
-                     {"goal", metric.goal}});
+                     {"goal", metric.max_acceptable_value}});
   return out;
 }
 
 BenchMetric runner_cpu_metric(const RunResult& run) {
-  BenchMetric metric{.name = "runner_cpu / qemu_cpu over lab-test", .goal = 0.02};
-  const double runner = host_number(run.host, "runner_cpu_s");
-  const double qemu = host_number(run.host, "qemu_cpu_s");
+  BenchMetric metric{.name = "runner_cpu / qemu_cpu over lab-test", .max_acceptable_value = 0.02};
+  const double runner = numeric_host_value(run.host, "runner_cpu_s");
+  const double qemu = numeric_host_value(run.host, "qemu_cpu_s");
   if (runner > 0 && qemu > 0)
     metric.values.push_back(runner / qemu);
   else
-    metric.missing = fmt::format("run {} has no CPU times", run.id);
+    metric.unavailable_reason = fmt::format("run {} has no CPU times", run.id);
   return metric;
 }
 
-std::vector<BenchMetric> bound_metrics(const RunResult& run) {
+std::vector<BenchMetric> timing_bound_metrics(const RunResult& run) {
   std::vector<BenchMetric> out;
   for (const CaseResult& one : run.cases)
     for (const Interval& interval : one.intervals) {
@@ -86,7 +86,9 @@ std::vector<BenchMetric> bound_metrics(const RunResult& run) {
       auto known = std::find_if(out.begin(), out.end(),
                                 [&](const BenchMetric& metric) { return metric.name == name; });
       if (known == out.end())
-        known = out.insert(out.end(), BenchMetric{.name = name, .goal = 1.0, .bound = true});
+        known = out.insert(
+            out.end(),
+            BenchMetric{.name = name, .max_acceptable_value = 1.0, .limit_applies_to_every_round = true});
       known->values.push_back(to_seconds(*interval.measured) / to_seconds(*interval.upper));
     }
   return out;

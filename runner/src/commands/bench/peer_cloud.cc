@@ -18,20 +18,21 @@ constexpr Duration kCloudSshTimeout = 60s;
 
 }  // namespace
 
-fs::path cloud_image(const fs::path& repository) {
+fs::path cloud_image_dir(const fs::path& repository) {
   return repository / "build/image/cloud";
 }
 
 std::string cloud_image_error(const fs::path& repository) {
-  const fs::path image = cloud_image(repository);
+  const fs::path image = cloud_image_dir(repository);
   if (!fs::exists(image / "image.json")) return "the cloud image is not built: run `make bench-peers`";
   if (::access((image / "user_key").c_str(), R_OK) != 0)
     return fmt::format("{}: not readable: another user built the image", (image / "user_key").native());
   return {};
 }
 
-std::vector<std::string> cloud_command(const fs::path& image, const PlainMachine& machine, uint16_t port) {
-  std::vector<std::string> out = plain_command(machine);
+std::vector<std::string> cloud_image_qemu_command(const fs::path& image, const QemuMachineConfig& machine,
+                                                  uint16_t port) {
+  std::vector<std::string> out = minimal_qemu_command(machine);
   for (const std::string& argument :
        {std::string("-kernel"), (image / "vmlinuz").native(), std::string("-initrd"),
         (image / "initrd.img").native(), std::string("-append"),
@@ -44,19 +45,20 @@ std::vector<std::string> cloud_command(const fs::path& image, const PlainMachine
   return out;
 }
 
-bool ssh_server_started(const std::string& line) {
+bool is_sshd_started_line(const std::string& line) {
   const size_t started = line.find("Started ");
   return started != std::string::npos &&
          line.find("OpenBSD Secure Shell server", started) != std::string::npos;
 }
 
-Duration boot_cloud(const fs::path& image, const PlainMachine& machine, const StopFd& stop) {
+Duration boot_and_time_cloud_image(const fs::path& image, const QemuMachineConfig& machine,
+                                   const StopFd& stop) {
   const TcpPort port;
-  PlainQemu qemu("cloud", cloud_command(image, machine, port.number()), machine.runtime_dir, stop,
-                 ssh_server_started);
+  StandaloneQemu qemu("cloud", cloud_image_qemu_command(image, machine, port.number()), machine.runtime_dir,
+                      stop, is_sshd_started_line);
   // SSH connects only after the console shows that sshd has started. If the guest refuses a connection,
   // QEMU's user-mode network retries only seconds later, which would inflate the boot time.
-  qemu.wait_line(kCloudBootTimeout);
+  qemu.wait_for_expected_console_line(kCloudBootTimeout);
   SshTarget target;
   target.node = "cloud";
   target.port = port.number();
@@ -65,7 +67,7 @@ Duration boot_cloud(const fs::path& image, const PlainMachine& machine, const St
   const Deadline deadline = Deadline::in(kCloudSshTimeout);
   const auto shell = SshConnection::connect(target, deadline, stop);
   shell->run("true", deadline);
-  return Clock::now() - qemu.started();
+  return Clock::now() - qemu.start_time();
 }
 
 }  // namespace o2lab

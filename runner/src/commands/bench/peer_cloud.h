@@ -11,20 +11,22 @@
 namespace o2lab {
 
 /// Returns the output directory of images/cloud/build.sh, which holds the image and its SSH keys.
-fs::path cloud_image(const fs::path& repository);
+fs::path cloud_image_dir(const fs::path& repository);
 
 /// Returns why the image cannot be booted, with a remedy. Returns an empty string if it can be booted.
 std::string cloud_image_error(const fs::path& repository);
 
 /// QEMU command line for this image. Changes to the disk are discarded. The SSH server listens on
 /// 127.0.0.1:`port`, and the guest has no other network access.
-std::vector<std::string> cloud_command(const fs::path& image, const PlainMachine& machine, uint16_t port);
+std::vector<std::string> cloud_image_qemu_command(const fs::path& image, const QemuMachineConfig& machine,
+                                                  uint16_t port);
 
 /// True if this is systemd's console line about starting the SSH server.
-bool ssh_server_started(const std::string& line);
+bool is_sshd_started_line(const std::string& line);
 
 /// Boots the image and then stops QEMU. Returns the time from starting QEMU until a command over SSH has
 /// completed. If the boot fails, throws ErrorKind::infra or ErrorKind::timeout with the last console line.
-Duration boot_cloud(const fs::path& image, const PlainMachine& machine, const StopFd& stop);
+Duration boot_and_time_cloud_image(const fs::path& image, const QemuMachineConfig& machine,
+                                   const StopFd& stop);
 
 }  // namespace o2lab

@@ -36,8 +36,8 @@ class Environment {
   std::optional<std::string> before_;
 };
 
-PlainMachine machine(Accel accel) {
-  return {.memory = 256ULL << 20, .vcpus = 1, .accel = accel, .runtime_dir = {}};
+QemuMachineConfig machine(Accel accel) {
+  return {.memory_bytes = 256ULL << 20, .vcpus = 1, .accel = accel, .runtime_dir = {}};
 }
 
 /// Creates the files of a built kernel that load_kernel() reads.
@@ -52,31 +52,31 @@ fs::path build_kernel(const fs::path& repository, const std::string& flavour, co
 }
 
 TEST(VngCommand, UsesTheSameMachine) {
-  EXPECT_THAT(vng_command("/p/vng", "/k/vmlinuz", machine(Accel::tcg), false),
+  EXPECT_THAT(virtme_ng_command("/p/vng", "/k/vmlinuz", machine(Accel::tcg), false),
               ElementsAre("/p/vng", "--run", "/k/vmlinuz", "--cpus", "1", "--memory", "256M", "--disable-kvm",
                           "--force-9p", "--", "true"));
 }
 
 TEST(VngCommand, UsesKvmAndVirtiofsIfAvailable) {
-  const auto command = vng_command("/p/vng", "/k/vmlinuz", machine(Accel::kvm), true);
+  const auto command = virtme_ng_command("/p/vng", "/k/vmlinuz", machine(Accel::kvm), true);
   EXPECT_THAT(command, Not(Contains("--disable-kvm")));
   EXPECT_THAT(command, Not(Contains("--force-9p")));
 }
 
 TEST(VngCanBoot, Needs9pOrVirtiofs) {
-  EXPECT_TRUE(vng_can_boot("CONFIG_SMP=y\nCONFIG_9P_FS=m\n"));
-  EXPECT_TRUE(vng_can_boot("CONFIG_VIRTIO_FS=y\n"));
-  EXPECT_FALSE(vng_can_boot("# CONFIG_9P_FS is not set\nCONFIG_9P_FS_POSIX_ACL=y\n"));
-  EXPECT_FALSE(vng_can_boot(""));
+  EXPECT_TRUE(virtme_ng_can_boot("CONFIG_SMP=y\nCONFIG_9P_FS=m\n"));
+  EXPECT_TRUE(virtme_ng_can_boot("CONFIG_VIRTIO_FS=y\n"));
+  EXPECT_FALSE(virtme_ng_can_boot("# CONFIG_9P_FS is not set\nCONFIG_9P_FS_POSIX_ACL=y\n"));
+  EXPECT_FALSE(virtme_ng_can_boot(""));
 }
 
 TEST(KernelForVng, IsTheSelectedKernelIfPossible) {
   const TemporaryDir dir(fs::temp_directory_path());
   const fs::path build = build_kernel(dir.path(), "lab", "CONFIG_9P_FS=y\n");
-  const VngKernel kernel = kernel_for_vng(dir.path(), "lab");
+  const VirtmeNgKernel kernel = kernel_for_virtme_ng(dir.path(), "lab");
   EXPECT_EQ(kernel.flavour, "lab");
   EXPECT_EQ(kernel.image, fs::canonical(build) / "vmlinux");
-  EXPECT_EQ(kernel.missing, "");
+  EXPECT_EQ(kernel.unavailable_reason, "");
 }
 
 TEST(KernelForVng, IsDebiansKernelOtherwise) {
@@ -85,19 +85,21 @@ TEST(KernelForVng, IsDebiansKernelOtherwise) {
   build_kernel(dir.path(), "lab", "");
   build_kernel(dir.path(), "stock", "CONFIG_9P_FS=m\n");
   const fs::path image = dir.path() / "cache/o2lab/kernel/stock/6.1.0-test/boot/vmlinuz-6.1.0-test";
-  EXPECT_THAT(kernel_for_vng(dir.path(), "lab").missing, HasSubstr("vmlinuz-6.1.0-test: cannot be read"));
+  EXPECT_THAT(kernel_for_virtme_ng(dir.path(), "lab").unavailable_reason,
+              HasSubstr("vmlinuz-6.1.0-test: cannot be read"));
   fs::create_directories(image.parent_path());
   write_file(image, "");
-  const VngKernel kernel = kernel_for_vng(dir.path(), "lab");
+  const VirtmeNgKernel kernel = kernel_for_virtme_ng(dir.path(), "lab");
   EXPECT_EQ(kernel.flavour, "stock");
   EXPECT_EQ(kernel.image, image);
-  EXPECT_EQ(kernel.missing, "");
+  EXPECT_EQ(kernel.unavailable_reason, "");
 }
 
 TEST(KernelForVng, ExplainsHowToBuildAMissingKernel) {
   const TemporaryDir dir(fs::temp_directory_path());
   build_kernel(dir.path(), "lab", "");
-  EXPECT_THAT(kernel_for_vng(dir.path(), "lab").missing, HasSubstr("run `make bench-peers`"));
+  EXPECT_THAT(kernel_for_virtme_ng(dir.path(), "lab").unavailable_reason,
+              HasSubstr("run `make bench-peers`"));
 }
 
 TEST(FindVng, UsesTheVariable) {
@@ -105,11 +107,11 @@ TEST(FindVng, UsesTheVariable) {
   const fs::path program = dir.path() / "vng";
   const Environment path("PATH", dir.path());
   const Environment unnamed("VNG", "");
-  EXPECT_EQ(find_vng(), "");
+  EXPECT_EQ(find_virtme_ng(), "");
   write_file(program, "", 0755);
-  EXPECT_EQ(find_vng(), program);
+  EXPECT_EQ(find_virtme_ng(), program);
   const Environment named("VNG", dir.path() / "none");
-  EXPECT_THROW(find_vng(), Error);
+  EXPECT_THROW(find_virtme_ng(), Error);
 }
 
 }  // namespace peer_vng_test

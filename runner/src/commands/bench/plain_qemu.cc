@@ -6,7 +6,7 @@
 
 namespace o2lab {
 
-std::vector<std::string> plain_command(const PlainMachine& machine) {
+std::vector<std::string> minimal_qemu_command(const QemuMachineConfig& machine) {
   const bool kvm = machine.accel == Accel::kvm;
   return {"qemu-system-x86_64",
           "-machine",
@@ -16,7 +16,7 @@ std::vector<std::string> plain_command(const PlainMachine& machine) {
           "-cpu",
           kvm ? "host" : "max",
           "-m",
-          std::to_string(machine.memory >> 20),
+          std::to_string(machine.memory_bytes >> 20),
           "-smp",
           std::to_string(machine.vcpus),
           "-nodefaults",
@@ -25,11 +25,12 @@ std::vector<std::string> plain_command(const PlainMachine& machine) {
           "none"};
 }
 
-PlainQemu::PlainQemu(std::string name, std::vector<std::string> command, const fs::path& runtime_dir,
-                     const StopFd& stop, std::function<bool(const std::string&)> is_expected_line)
+StandaloneQemu::StandaloneQemu(std::string name, std::vector<std::string> command,
+                               const fs::path& runtime_dir, const StopFd& stop,
+                               std::function<bool(const std::string&)> is_expected_line)
     : name_(std::move(name)),
-      messages_(runtime_dir / (name_ + ".messages")),
-      guard_(hub_.add_interrupt([&stop]() -> std::optional<Error> {
+      qemu_output_file_(runtime_dir / (name_ + ".messages")),
+      interrupt_guard_(wait_hub_.add_interrupt([&stop]() -> std::optional<Error> {
         if (stop.raised()) return Error(ErrorKind::infra, "interrupted");
         return std::nullopt;
       })) {
@@ -38,41 +39,41 @@ PlainQemu::PlainQemu(std::string name, std::vector<std::string> command, const f
   options.on_line = [this, is_expected_line = std::move(is_expected_line)](const StampedLine& line) {
     {
       const std::lock_guard lock(mutex_);
-      if (!line.text.empty()) last_ = line.text;
-      if (!reached_ && is_expected_line(line.text)) reached_ = line.at;
+      if (!line.text.empty()) last_console_line_ = line.text;
+      if (!expected_line_time_ && is_expected_line(line.text)) expected_line_time_ = line.at;
     }
-    hub_.notify();
+    wait_hub_.notify();
   };
   options.on_end = [this] {
     {
       const std::lock_guard lock(mutex_);
-      ended_ = true;
+      console_closed_ = true;
     }
-    hub_.notify();
+    wait_hub_.notify();
   };
   for (const std::string& word :
        {std::string("-chardev"), "socket,id=console,path=" + options.socket.native(), std::string("-serial"),
         std::string("chardev:console")})
     command.push_back(word);
-  console_.emplace(readers_, std::move(options));
-  started_ = Clock::now();
-  qemu_.emplace(Process::start({.argv = std::move(command), .env = {}, .out = messages_}));
+  console_.emplace(console_reader_loop_, std::move(options));
+  start_time_ = Clock::now();
+  qemu_.emplace(Process::start({.argv = std::move(command), .env = {}, .out = qemu_output_file_}));
 }
 
-TimePoint PlainQemu::wait_line(Duration limit) {
-  hub_.wait(name_ + " to be up", Deadline::in(limit), [this] {
+TimePoint StandaloneQemu::wait_for_expected_console_line(Duration limit) {
+  wait_hub_.wait(name_ + " to be up", Deadline::in(limit), [this] {
     const std::lock_guard lock(mutex_);
-    if (ended_ && !reached_)
+    if (console_closed_ && !expected_line_time_)
       fail(ErrorKind::infra,
            "{}: QEMU exited before the guest had booted; last console line: {}; QEMU's output: {}", name_,
-           last_, read_file_or_empty(messages_));
-    return Seen{reached_.has_value(), last_};
+           last_console_line_, read_file_or_empty(qemu_output_file_));
+    return PredicateResult{expected_line_time_.has_value(), last_console_line_};
   });
   const std::lock_guard lock(mutex_);
-  return *reached_;
+  return *expected_line_time_;
 }
 
-std::string bare_cmdline(const std::string& node_cmdline) {
+std::string baseline_kernel_cmdline(const std::string& node_cmdline) {
   std::string out;
   for (const std::string& word : split_words(node_cmdline)) {
     const auto begins = [&](const char* prefix) { return word.starts_with(prefix); };
@@ -83,15 +84,15 @@ std::string bare_cmdline(const std::string& node_cmdline) {
   return out;
 }
 
-Duration boot_bare(const BareSpec& spec, const StopFd& stop) {
-  std::vector<std::string> command = plain_command(spec.machine);
+Duration time_baseline_boot(const BaselineBootSpec& spec, const StopFd& stop) {
+  std::vector<std::string> command = minimal_qemu_command(spec.machine);
   for (const std::string& word : {std::string("-bios"), std::string("/usr/share/qemu/qboot.rom"),
                                   std::string("-kernel"), spec.kernel.native(), std::string("-initrd"),
                                   spec.initrd.native(), std::string("-append"), spec.cmdline})
     command.push_back(word);
-  PlainQemu qemu("bare", std::move(command), spec.machine.runtime_dir, stop,
-                 [](const std::string& line) { return contains(line, "o2lab: bare init"); });
-  return qemu.wait_line(60s) - qemu.started();
+  StandaloneQemu qemu("bare", std::move(command), spec.machine.runtime_dir, stop,
+                      [](const std::string& line) { return contains(line, "o2lab: bare init"); });
+  return qemu.wait_for_expected_console_line(60s) - qemu.start_time();
 }
 
 }  // namespace o2lab

@@ -8,10 +8,10 @@ namespace plain_qemu_test {
 
 TEST(BareCmdline, KeepsKernelParameters) {
   EXPECT_EQ(
-      bare_cmdline(
+      baseline_kernel_cmdline(
           "console=ttyS0 loglevel=5 o2lab.loglevel=7 panic=-1 root=/dev/vda rootfstype=erofs ro init=/sbin/o2lab-init o2lab.node=1 norandmaps rodata=on\n"),
       "console=ttyS0 loglevel=5 panic=-1 norandmaps rodata=on");
-  EXPECT_EQ(bare_cmdline(""), "");
+  EXPECT_EQ(baseline_kernel_cmdline(""), "");
 }
 
 }  // namespace plain_qemu_test

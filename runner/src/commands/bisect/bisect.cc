@@ -24,12 +24,12 @@ namespace {
 const RegisteredCase& only_case_matching(const std::string& name) {
   const RegisteredCase* out = nullptr;
   for (const RegisteredCase& one : all_cases()) {
-    if (!pattern_matches(name, one.full_name())) continue;
+    if (!wildcard_matches(name, one.full_name())) continue;
     if (out != nullptr)
       fail(ErrorKind::input, "{}: more than one case matches: name exactly one case to bisect", name);
     out = &one;
   }
-  if (out == nullptr) refuse_case_name(name);
+  if (out == nullptr) reject_unmatched_pattern(name);
   return *out;
 }
 
@@ -74,7 +74,7 @@ int run_bisect_trials(BisectStrategy& strategy, const BisectRequest& request, Ru
   options.flavour = first->build;
   options.topology = request.topology;
   options.seed = request.seed;
-  options.shrink = 0;
+  options.max_shrink_tries = 0;
   return run_trials(strategy, options, {}, stop);
 }
 
@@ -83,16 +83,16 @@ int run_bisect_trials(BisectStrategy& strategy, const BisectRequest& request, Ru
 int run_bisect(const BisectOptions& options, const StopFd& stop) {
   if (options.resume.empty() && options.patterns.size() != 1)
     fail(ErrorKind::input, "o2lab bisect CASE: name one case");
-  make_ready(options.run, stop);
+  prepare_run(options.run, stop);
   RunOptions run = options.run;
   run.run_id = new_run_id();
-  const fs::path run_dir = run.results / run.run_id;
+  const fs::path run_dir = run.results_dir / run.run_id;
 
   std::optional<BisectRecord> record;
   if (!options.resume.empty()) record = BisectRecord::read(options.resume);
   const RegisteredCase& one = only_case_matching(record ? record->request().test : options.patterns.front());
   const std::string series = record ? record->request().series : options.series;
-  const std::string kernel = record ? record->request().kernel : flavour_in(one.spec, run.flavour);
+  const std::string kernel = record ? record->request().kernel : effective_flavour(one.spec, run.flavour);
   const KernelBuilder builder(run.repository, stop,
                               record ? std::optional(record->request().source) : std::nullopt);
   BisectLine line = BisectLine::read(builder, series, kernel);
@@ -113,7 +113,7 @@ int run_bisect(const BisectOptions& options, const StopFd& stop) {
 
   fs::create_directories(run_dir);
   // Update the link `latest` now, because the user may interrupt the builds before any node runs.
-  link_latest(run.results, run_dir.filename());
+  update_latest_run_link(run.results_dir, run_dir.filename());
   record->log(fmt::format("{}: searching for the {} from {} to {}, with {:.4g} % confidence; {}",
                           request.test, request.fix ? "fix" : "defect", line.name(request.low),
                           line.name(request.high), 100 * request.confidence, run_dir.native()));
@@ -121,7 +121,7 @@ int run_bisect(const BisectOptions& options, const StopFd& stop) {
     const KernelRef link = links.add(std::to_string(patches));
     builder.build_first_patches(kernel, line.patches(), patches, run_dir / "bisect", link, progress);
     const KernelRef build = link.with_prefixes();
-    const auto prefixes = load_prefixes(build.dir(run.repository), "run the command again");
+    const auto prefixes = load_module_prefixes(build.dir(run.repository), "run the command again");
     return StepKernel{KernelRef(kernel).with_variant(fs::path(line.patch(patches)).stem()).name(),
                       build.name(), prefixes.at(patches == 0 ? 0 : 1).number == 0 ? 0 : 1};
   };

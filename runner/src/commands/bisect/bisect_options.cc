@@ -21,7 +21,7 @@ std::string pattern_option_error(const std::string& text) {
 }  // namespace
 
 static void add_bisect_options(Args& args, BisectOptions& options) {
-  args.add("CASE", options.patterns, "The case that fails").takes(1, 1);
+  args.add("CASE", options.patterns, "The case that fails").value_count(1, 1);
   args.add(
       "--series", options.series,
       "Patches to bisect: a series file, a directory with a series file or with *.patch files, or an mbox; default: SERIES, else kernel-config/patches/series");
@@ -36,36 +36,37 @@ static void add_bisect_options(Args& args, BisectOptions& options) {
       "--bad", options.bad,
       "The end at which the case fails, written like --good; default: the whole series, or none with --find fix");
   args.add(
-          "--verdict", options.symptom.verdict,
+          "--verdict", options.symptom.finding_regex,
           "Identify the failure by a line of the case's failure messages, as in bug.toml; default: the failure at the bad end")
       .checked_by(pattern_option_error, "REGEX");
-  args.add("--console", options.symptom.console, "Identify the failure by a line on the console of any node")
+  args.add("--console", options.symptom.console_regex,
+           "Identify the failure by a line on the console of any node")
       .checked_by(pattern_option_error, "REGEX");
-  args.flag("--parts", options.parts_only, "Test only at the ends of parts");
+  args.add_flag("--parts", options.parts_only, "Test only at the ends of parts");
   args.add("--confidence", options.confidence, "Required probability that the result is right")
-      .from(0.5, 0.999999)
+      .in_range(0.5, 0.999999)
       .shows_default();
   args.add("--background", options.background, "Failure rate of the case on a good kernel")
-      .from(0.0, 0.9)
+      .in_range(0.0, 0.9)
       .shows_default();
   args.add("--give-up", options.give_up,
            "Report \"not reproduced\" if the bad end passes this many times without failing")
-      .from(1, 1000000)
+      .in_range(1, 1000000)
       .shows_default();
   args.add(
           "--resume", options.resume,
           "Continue the bisection of this run directory in a new directory; the source of the case must be unchanged")
-      .existing_folder();
+      .existing_directory();
   args.add("--seed", options.run.seed, "Random seed of the first trial; each further trial adds 1");
-  const Args::Option step = args.flag(
+  const Args::Option step = args.add_flag(
       "--step", options.step,
       "Judge the kernel tree in the current directory, for `git bisect run`: build it, then run the case until a failure matches --verdict or --console, or until it has passed often enough");
   args.add("--rate", options.rate,
            "With --step: failure rate at the bad end, which determines how many passes are enough")
       .needs(step)
-      .from(0.001, 1.0)
+      .in_range(0.001, 1.0)
       .shows_default();
-  args.footer(
+  args.set_help_footer(
       R"(The search is Bayesian, so it also finds intermittent failures. A failure means that the culprit is at or
 before the tested step (without --background, one failure proves it). A pass makes a later culprit more
 likely, according to the failure rate measured so far. The bad end runs until it has failed three times.
@@ -93,11 +94,11 @@ int bisect_command(Args& args) {
   add_stack_options(args, options.stacks, options.file_systems);
   add_bisect_options(args, options);
   if (!args.parse()) return 0;
-  choose_cases(options, options.run);
+  load_and_select_cases(options, options.run);
   const bool has_topology = !options.run.topology.empty();
-  settle(options.run, args.line());
+  normalize_run_options(options.run, args.command_line());
   if (!has_topology) options.run.topology = default_topology(options, options.run);
-  return supervised(
+  return run_supervised(
       [&](const StopFd& stop) { return (options.step ? run_bisect_step : run_bisect)(options, stop); });
 }
 

@@ -28,8 +28,8 @@ nlohmann::json BisectRecord::json() const {
                        {"confidence", request_.confidence},
                        {"background", request_.background},
                        {"give_up", request_.give_up},
-                       {"console", request_.symptom.console},
-                       {"verdict", request_.symptom.verdict},
+                       {"console", request_.symptom.console_regex},
+                       {"verdict", request_.symptom.finding_regex},
                        {"seed", request_.seed}}},
                      {"trials", nlohmann::json::array()},
                      {"cannot_tell", nlohmann::json::array()}};
@@ -94,7 +94,7 @@ bool BisectRecord::has_trial_nearer_good_end(size_t patches) const {
 }
 
 void BisectRecord::save() const {
-  write_file(run_dir_ / "bisect.json", dump(json()));
+  write_file(run_dir_ / "bisect.json", pretty_json(json()));
 }
 
 void BisectRecord::log(const std::string& line) const {

@@ -41,7 +41,7 @@ struct BisectTrial {
   std::string reason;
   std::string folder;  ///< relative to the directory of the run that made the trial
   double seconds = 0;
-  std::optional<FailureSignature> failure = {};  ///< from signature_by(); empty if the trial did not fail
+  std::optional<FailureSignature> failure = {};  ///< from bisect_signature(); empty if the trial did not fail
   std::optional<FailureSignature> retried = {};  ///< the failure of its retried attempts, if any
 };
 

@@ -22,7 +22,8 @@ namespace {
 const RegisteredCase& case_by_full_name(const BisectOptions& options) {
   for (const RegisteredCase& one : all_cases())
     if (options.patterns.size() == 1 && one.full_name() == options.patterns.front()) return one;
-  fail(ErrorKind::input, "o2lab bisect --step CASE: name one case in full: see {} list", typed_program());
+  fail(ErrorKind::input, "o2lab bisect --step CASE: name one case in full: see {} list",
+       invoked_program_name());
 }
 
 /// Builds the commit and returns the name of the build; empty if the commit does not compile.
@@ -47,15 +48,15 @@ int judge_commit(const BisectOptions& options, const StopFd& stop) {
   const Symptom& symptom = options.symptom;
   if (symptom == Symptom())
     fail(ErrorKind::input, "o2lab bisect --step: describe the failure with --verdict or --console");
-  require_host(options.run.results);
+  check_host_requirements(options.run.results_dir);
   require_image(options.run, options.run.topology, one.spec);
   BisectLinks links(options.run.repository);
   const std::string link =
-      build_commit(options, flavour_in(one.spec, options.run.flavour), links.add("step").name(), stop);
+      build_commit(options, effective_flavour(one.spec, options.run.flavour), links.add("step").name(), stop);
   if (link.empty()) return kBisectInconclusive;
   RunOptions run_options = options.run;
   run_options.flavour = link;
-  run_options.shrink = 0;
+  run_options.max_shrink_tries = 0;
   BisectStepStrategy strategy(one.full_name(), link, options);
   const int code = run_trials(strategy, run_options, {}, stop);
   return code == 3 ? kGitBisectAbort : code;

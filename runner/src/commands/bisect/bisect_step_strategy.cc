@@ -39,24 +39,24 @@ std::optional<Trial> BisectStepStrategy::next_trial(const Trial*) {
 
 void BisectStepStrategy::on_result(const Trial& trial, CaseResult& result) {
   if (result.verdict == Verdict::skip) return;  // interrupted
-  const auto line = symptom_in(options_.symptom, result, run_dir_);
-  const std::optional<CaseResult> retried = retried_attempts_of(result);
+  const auto line = find_symptom(options_.symptom, result, run_dir_);
+  const std::optional<CaseResult> retried = result_of_retried_attempts(result);
   if (retried)
     fmt::print("o2lab: trial {}: retried after: {}\n", trial.repetition + 1, main_failure_of(*retried));
   const bool passed =
-      result.verdict == Verdict::pass && !(retried && symptom_in(options_.symptom, *retried, run_dir_));
+      result.verdict == Verdict::pass && !(retried && find_symptom(options_.symptom, *retried, run_dir_));
   const bool is_other_failure = result.verdict == Verdict::fail && !line;
   fmt::print("o2lab: trial {}: {} after {}{}\n", trial.repetition + 1,
              is_other_failure ? "another failure, neither good nor bad," : name_of(result.verdict),
              human(result.waited()),
-             line                              ? ": " + one_line(*line)
+             line                              ? ": " + to_truncated_line(*line)
              : result.verdict == Verdict::pass ? ""
                                                : ": " + result.reason());
   passed_ += passed ? 1 : 0;
   inconclusive_in_a_row_ = passed ? 0 : inconclusive_in_a_row_ + 1;
   if (line)
     code_ = kGitBisectBad;
-  else if (should_give_up(inconclusive_in_a_row_, passed_ > 0))
+  else if (too_many_inconclusive_trials(inconclusive_in_a_row_, passed_ > 0))
     code_ = kBisectInconclusive;
   else if (passed_ >= passes_needed(options_.rate, options_.confidence))
     code_ = kGitBisectGood;
@@ -65,7 +65,7 @@ void BisectStepStrategy::on_result(const Trial& trial, CaseResult& result) {
 Strategy::Conclusion BisectStepStrategy::conclude(WorkerPool& pool) {
   pool.result().statistics["sampling"] = "outcome";
   Conclusion out{.code = code_.value_or(kGitBisectAbort),
-                 .files = {{kReproductionName, dump({{"case", test_}})}},
+                 .files = {{kReproductionFileName, pretty_json({{"case", test_}})}},
                  .print_summary = false};
   if (code_ == kGitBisectGood)
     out.text = fmt::format("o2lab: good: {} passes, which is very unlikely at a failure rate of {:.3g} %\n",

@@ -12,7 +12,7 @@ class BisectStepStrategyTest : public StrategyTest {
   /// Returns the exit code.
   std::optional<int> judge_commit(const FakeWorkerPool::Script& script) {
     BisectOptions options;
-    options.symptom.verdict = "for node2 to mount";
+    options.symptom.finding_regex = "for node2 to mount";
     BisectStepStrategy strategy("Fake.Mount", "commit", options);
     return make_pool(script).run_to_end(strategy).code;
   }

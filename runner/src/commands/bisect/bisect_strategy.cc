@@ -52,7 +52,7 @@ void BisectStrategy::choose_steps() {
   if (!request().fix) needed_parts.push_back(case_.spec.part);
   for (const std::string& part : needed_parts)
     for (size_t step = 0; step < patch_counts_.size(); ++step)
-      if (patches_at(step) < line_.first_step_with(part) && search_->can_tell(step))
+      if (patches_at(step) < line_.first_step_with(part) && search_->is_testable(step))
         exclude_step(step, fmt::format("the case needs part {}", part));
 }
 
@@ -61,8 +61,8 @@ void BisectStrategy::choose_steps() {
 void BisectStrategy::replay_trials() {
   search_.emplace(NoisyBisect::Options{.last = patch_counts_.size() - 1,
                                        .confidence = request().confidence,
-                                       .background = request().background,
-                                       .give_up = request().give_up});
+                                       .background_rate = request().background,
+                                       .max_passes = request().give_up});
   const auto failures_at = [&](size_t step) {
     std::vector<FailureSignature> out;
     for (const BisectTrial& trial : record_.trials())
@@ -70,26 +70,28 @@ void BisectStrategy::replay_trials() {
     return out;
   };
   const auto before = std::exchange(
-      sought_, sought_failure(request().symptom, failures_at(patch_counts_.size() - 1), failures_at(0)));
-  if (sought_ && (!before || words(before->signature) != words(sought_->signature)))
-    record_.log("searching for this failure: " + words(sought_->signature));
+      sought_,
+      choose_target_failure(request().symptom, failures_at(patch_counts_.size() - 1), failures_at(0)));
+  if (sought_ && (!before || signature_text(before->signature) != signature_text(sought_->signature)))
+    record_.log("searching for this failure: " + signature_text(sought_->signature));
   for (const BisectTrial& trial : record_.trials()) {
     const std::optional<size_t> step = step_of(trial.step);
     if (const std::optional<bool> shows = shows_sought_failure(trial); step && shows)
       search_->add_trial(*step, *shows);
   }
   for (const auto& [patches, reason] : record_.skipped_steps())
-    if (const auto step = step_of(patches)) search_->cannot_tell(*step);
+    if (const auto step = step_of(patches)) search_->mark_untestable(*step);
   for (const size_t patches : excluded_this_run_)
-    if (const auto step = step_of(patches)) search_->cannot_tell(*step);
+    if (const auto step = step_of(patches)) search_->mark_untestable(*step);
 }
 
 /// Returns nothing after an infrastructure error, or if another failure or a retried attempt may have hidden
 /// the failure that is sought.
 std::optional<bool> BisectStrategy::shows_sought_failure(const BisectTrial& trial) const {
   if (trial.verdict != "pass")
-    return trial.failure && sought_ ? sought_->is_in(*trial.failure) : std::nullopt;
-  if (trial.retried && sought_ && shows_failure(*trial.retried, sought_->signature)) return std::nullopt;
+    return trial.failure && sought_ ? sought_->is_reproduced_by(*trial.failure) : std::nullopt;
+  if (trial.retried && sought_ && matches_failure_signature(*trial.retried, sought_->signature))
+    return std::nullopt;
   return false;
 }
 
@@ -101,7 +103,7 @@ std::optional<size_t> BisectStrategy::step_of(size_t patches) const {
 }
 
 void BisectStrategy::exclude_step(size_t step, const std::string& reason, Exclusion exclusion) {
-  search_->cannot_tell(step);
+  search_->mark_untestable(step);
   // A step without verdicts is not stored as skipped: the host may have been busy, so --resume tries it
   // again.
   if (exclusion == Exclusion::permanent)
@@ -124,7 +126,8 @@ std::optional<size_t> BisectStrategy::build_next_step() {
            : ends.count(patches) > 0  ? 3.0
                                       : 4.0;
   };
-  for (auto step = search_->next(cost); step && !stop_.raised(); step = search_->next(cost)) {
+  for (auto step = search_->next_step_to_test(cost); step && !stop_.raised();
+       step = search_->next_step_to_test(cost)) {
     const size_t patches = patches_at(*step);
     current_step_.reset();
     if (!kernels_.contains(patches)) fmt::print("o2lab: building {}\n", line_.name(patches));
@@ -166,9 +169,9 @@ void BisectStrategy::on_result(const Trial& trial, CaseResult& result) {
   BisectTrial entry{
       patches,    name_of(result.verdict),     result.verdict == Verdict::pass ? "" : result.reason(),
       result.dir, to_seconds(result.waited()), {}};
-  if (result.verdict == Verdict::fail) entry.failure = signature_by(request().symptom, result, run_dir_);
-  if (const std::optional<CaseResult> retried = retried_attempts_of(result)) {
-    entry.retried = signature_by(request().symptom, *retried, run_dir_);
+  if (result.verdict == Verdict::fail) entry.failure = bisect_signature(request().symptom, result, run_dir_);
+  if (const std::optional<CaseResult> retried = result_of_retried_attempts(result)) {
+    entry.retried = bisect_signature(request().symptom, *retried, run_dir_);
     if (entry.reason.empty()) entry.reason = "after a retried attempt with: " + main_failure_of(*retried);
   }
   record_.add(entry);
@@ -182,21 +185,21 @@ void BisectStrategy::on_result(const Trial& trial, CaseResult& result) {
                           : entry.failure ? "inconclusive, a different failure: " + entry.reason
                                           : entry.reason));
   if (stop_.raised()) return;
-  const NoisyBisect::Tally& tally = search_->tally(step);
+  const NoisyBisect::Tally& tally = search_->trial_counts_at(step);
   InconclusiveStreak& streak = streaks_[step];
   streak = is_conclusive ? InconclusiveStreak()
                          : InconclusiveStreak{streak.trials + 1, streak.had_no_verdict || !entry.failure};
-  if (should_give_up(streak.trials, tally.passed + tally.failed > 0))
+  if (too_many_inconclusive_trials(streak.trials, tally.passed + tally.failed > 0))
     exclude_step(step, (entry.failure ? "a different failure: " : "no verdict: ") + entry.reason,
                  streak.had_no_verdict ? Exclusion::this_run : Exclusion::permanent);
 }
 
 std::string BisectStrategy::progress_text() const {
-  const NoisyBisect::Answer best = search_->best();
-  const NoisyBisect::Tally all = search_->tally_from(0);
-  if (best.found != NoisyBisect::Found::place)
+  const NoisyBisect::Answer best = search_->most_probable_result();
+  const NoisyBisect::Tally all = search_->trial_counts_from_step_on(0);
+  if (best.found != NoisyBisect::Found::culprit)
     return fmt::format("{} of {} failed", all.failed, all.failed + all.passed);
-  const size_t ends[] = {patches_at(best.passes), patches_at(best.fails)};
+  const size_t ends[] = {patches_at(best.last_good), patches_at(best.first_bad)};
   return fmt::format("most likely: {}, {:.0f} %", line_.name(std::max(ends[0], ends[1])),
                      100 * best.confidence);
 }
@@ -205,28 +208,28 @@ std::string BisectStrategy::result_text(const NoisyBisect::Answer& answer) const
   using Found = NoisyBisect::Found;
   const size_t trials = record_.trials().size();
   switch (answer.found) {
-    case Found::nothing_yet:
+    case Found::undecided:
       return fmt::format("not found yet ({}, {} trials)", progress_text(), trials);
-    case Found::cannot_tell:
-      return fmt::format("the bad end, {}, cannot be tested", line_.name(patches_at(answer.fails)));
+    case Found::untestable:
+      return fmt::format("the bad end, {}, cannot be tested", line_.name(patches_at(answer.first_bad)));
     case Found::never_fails:
-      return fmt::format("not reproduced: {} passed {} times", line_.name(patches_at(answer.fails)),
-                         search_->tally(answer.fails).passed);
+      return fmt::format("not reproduced: {} passed {} times", line_.name(patches_at(answer.first_bad)),
+                         search_->trial_counts_at(answer.first_bad).passed);
     case Found::fails_everywhere:
       if (is_good_end_inconclusive(answer))
         return fmt::format(
             "inconclusive: {} reproduces the failure, but the steps towards the good end fail in another way or have no verdict",
-            line_.name(patches_at(answer.fails)));
-      return fmt::format("fails at every step, from {} on", line_.name(patches_at(answer.fails)));
-    case Found::place:
+            line_.name(patches_at(answer.first_bad)));
+      return fmt::format("fails at every step, from {} on", line_.name(patches_at(answer.first_bad)));
+    case Found::culprit:
       break;
   }
-  const size_t passes = patches_at(answer.passes);
-  const size_t fails = patches_at(answer.fails);
+  const size_t passes = patches_at(answer.last_good);
+  const size_t fails = patches_at(answer.first_bad);
   const auto [first, last] = std::minmax(passes, fails);
   FailureRate with, without;
-  const NoisyBisect::Tally failing_side = search_->tally_from(answer.fails);
-  const NoisyBisect::Tally all = search_->tally_from(0);
+  const NoisyBisect::Tally failing_side = search_->trial_counts_from_step_on(answer.first_bad);
+  const NoisyBisect::Tally all = search_->trial_counts_from_step_on(0);
   with = {failing_side.failed + failing_side.passed, failing_side.failed};
   without = {all.failed + all.passed - with.ran, all.failed - failing_side.failed};
   std::string what = line_.name(last);
@@ -236,23 +239,24 @@ std::string BisectStrategy::result_text(const NoisyBisect::Answer& answer) const
       "{} {} the failure, confidence {:.3g} %: with the patch {}, without it {} of {}; {} trials", what,
       request().fix ? "fixed" : "introduced", std::min(99.9, 100 * answer.confidence),
       request().fix ? fmt::format("{} of {} failed", without.failed, without.ran)
-                    : text_of(with, Sampling::outcome),
+                    : text_of(with, StoppingRule::outcome),
       request().fix ? with.failed : without.failed, request().fix ? with.ran : without.ran, trials);
 }
 
 Strategy::Conclusion BisectStrategy::conclude_search(std::string& line) {
   using Found = NoisyBisect::Found;
-  const NoisyBisect::Answer found = search_->answer();
+  const NoisyBisect::Answer found = search_->final_result();
   const std::string text = result_text(found);
   line = request().test + ": " + text;
   record_.log(line);
-  if (found.found != Found::nothing_yet) record_.set_result(text);
-  Conclusion out{.code = found.found == Found::place ? 0
-                         : found.found == Found::cannot_tell || is_good_end_inconclusive(found)
+  if (found.found != Found::undecided) record_.set_result(text);
+  Conclusion out{.code = found.found == Found::culprit ? 0
+                         : found.found == Found::untestable || is_good_end_inconclusive(found)
                              ? kBisectInconclusive
                              : 1};
-  if (found.found == Found::nothing_yet || !excluded_this_run_.empty())
-    out.remark = fmt::format("to resume: {} bisect --resume {}", typed_program(), shell_line({run_dir_}));
+  if (found.found == Found::undecided || !excluded_this_run_.empty())
+    out.remark =
+        fmt::format("to resume: {} bisect --resume {}", invoked_program_name(), shell_line({run_dir_}));
   try {
     record_.save();
   } catch (const Error& error) {

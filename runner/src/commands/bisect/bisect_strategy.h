@@ -68,7 +68,7 @@ class BisectStrategy : public Strategy {
   /// True if the search found no passing step only because the steps nearer the good end were inconclusive.
   bool is_good_end_inconclusive(const NoisyBisect::Answer& answer) const {
     return answer.found == NoisyBisect::Found::fails_everywhere &&
-           record_.has_trial_nearer_good_end(patches_at(answer.fails));
+           record_.has_trial_nearer_good_end(patches_at(answer.first_bad));
   }
   std::string result_text(const NoisyBisect::Answer& answer) const;
 
@@ -82,7 +82,7 @@ class BisectStrategy : public Strategy {
   std::vector<size_t> patch_counts_;      ///< the numbers of patches that may be tested, in ascending order
   std::map<size_t, StepKernel> kernels_;  ///< the kernels built so far, by number of patches
   std::optional<NoisyBisect> search_;
-  std::optional<SoughtFailure> sought_;
+  std::optional<TargetFailure> sought_;
   std::optional<size_t> current_step_;            ///< the step whose modules the nodes have loaded
   std::map<size_t, InconclusiveStreak> streaks_;  ///< by step
   std::set<size_t> excluded_this_run_;            ///< numbers of patches at which trials had no verdict

@@ -149,7 +149,7 @@ TEST_F(BisectLineTest, RecordSurvivesSavingAndReading) {
   request.low = 1;
   request.high = 4;
   request.confidence = 0.97;
-  request.symptom.verdict = "it broke";
+  request.symptom.finding_regex = "it broke";
   request.seed = 77;
   BisectRecord record(dir_, request);
   record.add({4, "fail", "KERNEL: it broke", "cases/x", 2.5, FailureSignature{"KERNEL", "it broke", ""}});

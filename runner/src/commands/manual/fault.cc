@@ -42,8 +42,8 @@ std::optional<Duration> parse_fault_duration(const std::string& text) {
   return std::chrono::duration_cast<Duration>(std::chrono::duration<double>(number * seconds));
 }
 
-void add_duration(Args& args, const char* name, std::optional<Duration>& out, const char* help) {
-  args.add_with<std::string>(
+void add_duration_option(Args& args, const char* name, std::optional<Duration>& out, const char* help) {
+  args.add_callback<std::string>(
       name,
       [name, &out](const std::string& text) {
         out = parse_fault_duration(text);
@@ -53,10 +53,10 @@ void add_duration(Args& args, const char* name, std::optional<Duration>& out, co
       help);
 }
 
-std::vector<std::string> send_to_lab(const FaultOptions& options, nlohmann::json request) {
-  request["program"] = typed_program();
+std::vector<std::string> send_fault_request_to_lab(const FaultOptions& options, nlohmann::json request) {
+  request["program"] = invoked_program_name();
   request["lab"] = options.lab;
-  return ask_lab(find_lab(options.lab, repository_root()).user_key.parent_path(), request);
+  return send_lab_request(find_lab(options.lab, repository_root()).ssh_user_key_file.parent_path(), request);
 }
 
 int print_reply(const std::vector<std::string>& lines, const char* text_if_empty) {
@@ -67,27 +67,29 @@ int print_reply(const std::vector<std::string>& lines, const char* text_if_empty
 
 std::string fault_kinds_help() {
   std::string out;
-  for (const FaultKind& kind : fault_kinds()) out += fmt::format("  {:<18} {}\n", kind.name, kind.does);
+  for (const FaultKind& kind : fault_kinds())
+    out += fmt::format("  {:<18} {}\n", kind.name, kind.description);
   return out;
 }
 
-int run_fault(const FaultOptions& options) {
+int run_inject_fault(const FaultOptions& options) {
   const LabRecord lab = find_lab(options.lab, repository_root());
   FaultRequest request = options.fault;
   for (const std::string& name : options.nodes) request.nodes.push_back(find_node(lab, name).number);
-  check(request);
-  return print_reply(send_to_lab(options, {{"fault", request}}), "");
+  validate_fault_request(request);
+  return print_reply(send_fault_request_to_lab(options, {{"fault", request}}), "");
 }
 
-int run_heal(const FaultOptions& options) {
-  print_reply(send_to_lab(options, {{"heal", options.fault_number}}), "no active faults");
-  for (const auto& [node, line] : node_off_messages(find_lab(options.lab, repository_root()), options.lab))
+int run_remove_faults(const FaultOptions& options) {
+  print_reply(send_fault_request_to_lab(options, {{"heal", options.fault_number}}), "no active faults");
+  for (const auto& [node, line] :
+       powered_off_node_messages(find_lab(options.lab, repository_root()), options.lab))
     fmt::print("{}\n", line);
   return 0;
 }
 
-int run_faults(const FaultOptions& options) {
-  return print_reply(send_to_lab(options, {{"faults", true}}), "no active faults");
+int run_list_faults(const FaultOptions& options) {
+  return print_reply(send_fault_request_to_lab(options, {{"faults", true}}), "no active faults");
 }
 
 }  // namespace
@@ -95,40 +97,40 @@ int run_faults(const FaultOptions& options) {
 int fault_command(Args& args) {
   FaultOptions options;
   FaultRequest& request = options.fault;
-  args.add("WHAT", request.what, "Kind of fault; see the list below").required();
+  args.add("WHAT", request.name, "Kind of fault; see the list below").required();
   args.add(
       "NODE", options.nodes,
       "node1, node2, …. For a network fault: the node, followed by its peers (default: all other nodes)");
-  add_duration(args, "--by", request.by, "Length of a delay, or size of a clock step: 50ms, -1h");
-  add_duration(args, "--jitter", request.jitter, "Random variation of the delay, in both directions");
-  add_duration(args, "--for", request.lasts, "End the fault after this time: 10s");
+  add_duration_option(args, "--by", request.by, "Length of a delay, or size of a clock step: 50ms, -1h");
+  add_duration_option(args, "--jitter", request.jitter, "Random variation of the delay, in both directions");
+  add_duration_option(args, "--for", request.duration, "End the fault after this time: 10s");
   args.add(
       "--percent", request.percent,
       "Strength of the fault in percent. Depending on the fault, this is a percentage of Ethernet frames, CPU time, lost writes or clock speed");
-  args.add("--rate", request.rate, "Bandwidth in bytes per second: 64K").is_size();
+  args.add("--rate", request.rate, "Bandwidth in bytes per second: 64K").accepts_size_suffix();
   args.add("--left", request.left_mib, "For a memory fault: MiB of memory that remain available to the node")
-      .from(1, 1 << 20);
-  args.flag("--one-way", request.one_way,
-            "For a network fault: affect only the Ethernet frames that the node sends");
-  args.flag("--reads", request.reads, "Affect only reads");
-  args.flag("--writes", request.writes, "Affect only writes, trims and zeroes");
-  args.flag("--heartbeat", request.heartbeat, "Affect only the heartbeat region");
-  args.flag("--data", request.data, "Affect everything except the heartbeat region");
-  args.add("--volume", request.volume, "Index of the shared disk, starting at 0").from(0, 3);
+      .in_range(1, 1 << 20);
+  args.add_flag("--one-way", request.one_way,
+                "For a network fault: affect only the Ethernet frames that the node sends");
+  args.add_flag("--reads", request.reads, "Affect only reads");
+  args.add_flag("--writes", request.writes, "Affect only writes, trims and zeroes");
+  args.add_flag("--heartbeat", request.heartbeat, "Affect only the heartbeat region");
+  args.add_flag("--data", request.data, "Affect everything except the heartbeat region");
+  args.add("--volume", request.volume, "Index of the shared disk, starting at 0").in_range(0, 3);
   args.add("--cause", request.cause, "For expect-death, the expected cause: quorum, disk_timeout, panic, …");
-  args.flag("--one-of", request.one_of,
-            "For the fault kind expect-death: expect exactly one of the named nodes to die");
+  args.add_flag("--one-of", request.one_of,
+                "For the fault kind expect-death: expect exactly one of the named nodes to die");
   args.add(
       "--audit", request.audit,
       "For the fault kind expect-audit, the name of the consistency check (audit) that is expected to fail: fsck_clean, same_content_on_every_node, …");
   args.add(
       "--text", request.text,
       "For the fault kinds expect-report and expect-audit: text that the expected kernel report or audit failure contains");
-  args.flag("--no-mount", request.no_mount,
-            "For power-on and reset: boot the node and configure o2cb, but do not mount");
-  add_lab_option(args, options.lab);
-  args.footer("WHAT:\n" + fault_kinds_help() +
-              R"(
+  args.add_flag("--no-mount", request.no_mount,
+                "For power-on and reset: boot the node and configure o2cb, but do not mount");
+  add_lab_id_option(args, options.lab);
+  args.set_help_footer("WHAT:\n" + fault_kinds_help() +
+                       R"(
 Each call prints the command that removes the fault.
 
   o2lab fault cut node3                         isolate node3 from all other nodes
@@ -136,24 +138,24 @@ Each call prints the command that removes the fault.
   o2lab fault disk-hang node2 --writes --heartbeat --for 30s
   o2lab heal                                    remove all faults)");
   if (!args.parse()) return 0;
-  return run_fault(options);
+  return run_inject_fault(options);
 }
 
 int heal_command(Args& args) {
   FaultOptions options;
   args.add("NUMBER", options.fault_number,
            "Number of the fault to remove, as listed by `o2lab faults`. Default: all faults")
-      .from(1, 1 << 30);
-  add_lab_option(args, options.lab);
+      .in_range(1, 1 << 30);
+  add_lab_id_option(args, options.lab);
   if (!args.parse()) return 0;
-  return run_heal(options);
+  return run_remove_faults(options);
 }
 
 int faults_command(Args& args) {
   FaultOptions options;
-  add_lab_option(args, options.lab);
+  add_lab_id_option(args, options.lab);
   if (!args.parse()) return 0;
-  return run_faults(options);
+  return run_list_faults(options);
 }
 
 }  // namespace o2lab

@@ -16,7 +16,7 @@ namespace o2lab {
 
 namespace {
 
-struct FileOptions {
+struct FileCopyOptions {
   std::vector<std::string> paths;
   std::string lab;
 };
@@ -26,19 +26,19 @@ bool is_node_path(const std::string& path) {
   return colon != std::string::npos && path.find('/') > colon;
 }
 
-int run_cp(const FileOptions& options) {
+int run_cp(const FileCopyOptions& options) {
   const std::vector<std::string>& paths = options.paths;
   if (paths.size() < 2)
     fail(ErrorKind::input, "cp: a source and a target are required, for example: {} cp steps.sh node1:/root/",
-         typed_program());
+         invoked_program_name());
   if (std::none_of(paths.begin(), paths.end(), is_node_path))
     fail(ErrorKind::input,
          "cp: the source or the target must be on a node: write such a path as node1:/PATH");
-  const LabRecord lab = lab_to_enter(options.lab, repository_root());
+  const LabRecord lab = find_lab_to_inspect(options.lab, repository_root());
   for (const std::string& path : paths)
     if (is_node_path(path) &&
-        report_if_off(lab, find_node(lab, path.substr(0, path.find(':'))).number, options.lab))
-      return kNoConnection;
+        report_if_node_powered_off(lab, find_node(lab, path.substr(0, path.find(':'))).number, options.lab))
+      return kExitCodeNoConnection;
   const fs::path scp = find_program("scp");
   if (scp.empty()) fail(ErrorKind::environment, "scp: not found: run `make deps`");
   const std::string config = ssh_config(lab).native();
@@ -49,28 +49,28 @@ int run_cp(const FileOptions& options) {
   fail_errno("exec scp");
 }
 
-int run_ssh_config(const FileOptions& options) {
-  fmt::print("{}", read_file(ssh_config(lab_to_enter(options.lab, repository_root()))));
+int run_ssh_config(const FileCopyOptions& options) {
+  fmt::print("{}", read_file(ssh_config(find_lab_to_inspect(options.lab, repository_root()))));
   return 0;
 }
 
 }  // namespace
 
 int cp_command(Args& args) {
-  FileOptions options;
+  FileCopyOptions options;
   args.add("PATH", options.paths,
            "Source paths, followed by the target path. Write a path on a node as node1:/PATH")
       .required();
-  add_lab_option(args, options.lab);
-  args.footer("  o2lab cp -- test.sh node1:/root/\n  o2lab cp node2:/var/log .");
+  add_lab_id_option(args, options.lab);
+  args.set_help_footer("  o2lab cp -- test.sh node1:/root/\n  o2lab cp node2:/var/log .");
   if (!args.parse()) return 0;
   return run_cp(options);
 }
 
 int ssh_config_command(Args& args) {
-  FileOptions options;
-  add_lab_option(args, options.lab);
-  args.footer("  o2lab ssh-config >lab.cfg && scp -F lab.cfg test.sh node1:/root/");
+  FileCopyOptions options;
+  add_lab_id_option(args, options.lab);
+  args.set_help_footer("  o2lab ssh-config >lab.cfg && scp -F lab.cfg test.sh node1:/root/");
   if (!args.parse()) return 0;
   return run_ssh_config(options);
 }

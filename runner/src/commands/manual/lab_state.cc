@@ -21,7 +21,7 @@ namespace {
 
 constexpr Duration kSshProbeTimeout = 5s;
 
-const std::set<std::string>& kernel_fault_kinds() {
+const std::set<std::string>& kernel_error_report_kinds() {
   static const std::set<std::string> names = [] {
     std::set<std::string> out;
     for (int kind = 0; kind <= static_cast<int>(ReportKind::restart); ++kind)
@@ -33,7 +33,7 @@ const std::set<std::string>& kernel_fault_kinds() {
 
 /// A quick filter for lines of events.jsonl: returns false if the line cannot change a node's state. Most
 /// lines are console text and trace events, and parsing all of them as JSON would take seconds.
-bool may_change_state(const std::string& line) {
+bool event_line_may_change_node_state(const std::string& line) {
   for (const char* source : {R"("source":"lab")", R"("source":"judge")", R"("source":"case")"})
     if (contains(line, source)) return true;
   return contains(line, R"("source":"console")") && !contains(line, R"("kind":"line")");
@@ -43,16 +43,16 @@ void apply_event(const Event& event, NodeState& state) {
   const nlohmann::json& fields = event.fields;
   if (event.is(event_type::kPowerOn)) {
     state.status = NodeState::Status::on;
-    state.reason.clear();
-    state.cause.clear();
+    state.status_reason.clear();
+    state.death_cause.clear();
   } else if (event.is(event_type::kNodeGone)) {
     state.status = NodeState::Status::off;
-    if (state.reason.empty()) state.reason = fields.value("last_line", "");
-  } else if (event.is(event_type::kDeath)) {
-    state.cause = fields.value("cause", "");
-    state.reason = fmt::format("{}: {}", state.cause, fields.value("detail", ""));
-  } else if (event.source == event_source::kConsole && kernel_fault_kinds().count(event.kind) != 0) {
-    state.reports.push_back(fields.value("title", event.kind));
+    if (state.status_reason.empty()) state.status_reason = fields.value("last_line", "");
+  } else if (event.is(event_type::kNodeDied)) {
+    state.death_cause = fields.value("cause", "");
+    state.status_reason = fmt::format("{}: {}", state.death_cause, fields.value("detail", ""));
+  } else if (event.source == event_source::kConsole && kernel_error_report_kinds().count(event.kind) != 0) {
+    state.kernel_report_titles.push_back(fields.value("title", event.kind));
   }
 }
 
@@ -66,7 +66,7 @@ std::map<int, NodeState> node_states_from_events(const fs::path& events) {
   std::map<int, NodeState> out;
   std::ifstream in(events);
   for (std::string line; std::getline(in, line);) {
-    if (!may_change_state(line)) continue;
+    if (!event_line_may_change_node_state(line)) continue;
     const auto parsed = nlohmann::json::parse(line, nullptr, false);
     if (!parsed.is_object()) continue;
     const Event event{{},
@@ -85,10 +85,10 @@ std::map<int, NodeState> node_states_from_events(const fs::path& events) {
 }
 
 std::map<int, NodeState> node_states(const LabRecord& lab) {
-  std::map<int, NodeState> out = node_states_from_events(lab.events);
+  std::map<int, NodeState> out = node_states_from_events(lab.timeline_file);
   for (const auto& node : lab.nodes) out[node.number];
-  if (!lab.by_hand && !lab.kept) return out;
-  side_by_side(lab.nodes.size(), [&](size_t index) {
+  if (!lab.manual && !lab.kept_after_failure) return out;
+  run_in_parallel(lab.nodes.size(), [&](size_t index) {
     NodeState& state = out.at(lab.nodes[index].number);
     if (state.status != NodeState::Status::on) return;
     const StopFd never;
@@ -96,33 +96,35 @@ std::map<int, NodeState> node_states(const LabRecord& lab) {
     try {
       SshConnection::connect(ssh_target(lab, lab.nodes[index]), deadline, never)->run("true", deadline);
     } catch (const Error& error) {
-      state.status = NodeState::Status::silent;
-      state.reason = error.kind() == ErrorKind::timeout
-                         ? fmt::format("no answer within {}", human(kSshProbeTimeout))
-                         : error.what();
+      state.status = NodeState::Status::unresponsive;
+      state.status_reason = error.kind() == ErrorKind::timeout
+                                ? fmt::format("no answer within {}", human(kSshProbeTimeout))
+                                : error.what();
     }
   });
   return out;
 }
 
 std::string power_on_command(const LabRecord& lab, int node, const std::string& lab_option) {
-  if (!lab.by_hand && !lab.kept) return "";
-  return Caller{typed_program(), lab_option}.command(fmt::format("fault power-on node{}", node));
+  if (!lab.manual && !lab.kept_after_failure) return "";
+  return UserInvocation{invoked_program_name(), lab_option}.command(
+      fmt::format("fault power-on node{}", node));
 }
 
-std::map<int, std::string> node_off_messages(const LabRecord& lab, const std::string& lab_option) {
+std::map<int, std::string> powered_off_node_messages(const LabRecord& lab, const std::string& lab_option) {
   std::map<int, std::string> out;
-  for (const auto& [node, state] : node_states_from_events(lab.events)) {
+  for (const auto& [node, state] : node_states_from_events(lab.timeline_file)) {
     if (state.status != NodeState::Status::off) continue;
     const std::string command = power_on_command(lab, node, lab_option);
-    out[node] = fmt::format("node{} is off{}{}", node, state.cause.empty() ? "" : " (" + state.cause + ")",
+    out[node] = fmt::format("node{} is off{}{}", node,
+                            state.death_cause.empty() ? "" : " (" + state.death_cause + ")",
                             command.empty() ? "" : ": " + command);
   }
   return out;
 }
 
-bool report_if_off(const LabRecord& lab, int node, const std::string& lab_option) {
-  const std::map<int, std::string> off = node_off_messages(lab, lab_option);
+bool report_if_node_powered_off(const LabRecord& lab, int node, const std::string& lab_option) {
+  const std::map<int, std::string> off = powered_off_node_messages(lab, lab_option);
   const auto found = off.find(node);
   if (found != off.end()) fmt::print(stderr, "o2lab: {}\n", found->second);
   return found != off.end();
@@ -132,9 +134,9 @@ std::vector<std::string> kernel_report_lines(const std::map<int, NodeState>& sta
   constexpr size_t kMaxReportsPerNode = 5;
   std::vector<std::string> out;
   for (const auto& [node, state] : states) {
-    const size_t count = state.reports.size();
+    const size_t count = state.kernel_report_titles.size();
     for (size_t i = 0; i < std::min(count, kMaxReportsPerNode); ++i)
-      out.push_back(fmt::format("node{} reported: {}", node, state.reports[i]));
+      out.push_back(fmt::format("node{} reported: {}", node, state.kernel_report_titles[i]));
     if (count > kMaxReportsPerNode)
       out.push_back(fmt::format("node{} reported: and {} more", node, count - kMaxReportsPerNode));
   }
@@ -146,8 +148,8 @@ SshTarget ssh_target(const LabRecord& lab, const LabRecord::NodeEntry& node) {
   target.node = fmt::format("node{}", node.number);
   target.number = node.number;
   target.port = node.ssh_port;
-  target.private_key = lab.user_key;
-  target.host_public_key = lab.host_public;
+  target.private_key = lab.ssh_user_key_file;
+  target.host_public_key = lab.ssh_host_public_key;
   return target;
 }
 

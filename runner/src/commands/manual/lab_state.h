@@ -14,11 +14,11 @@ namespace o2lab {
 /// State of a node of a running lab.
 struct NodeState {
   /// An `unresponsive` node is powered on, but does not answer SSH.
-  enum class Status { on, off, silent };
+  enum class Status { on, off, unresponsive };
   Status status = Status::on;
-  std::string reason;                ///< why the node is off or unresponsive
-  std::vector<std::string> reports;  ///< titles of the node's kernel reports (oops, WARN, …)
-  std::string cause = {};            ///< cause of the node's death in one word; empty if unknown
+  std::string status_reason;                      ///< why the node is off or unresponsive
+  std::vector<std::string> kernel_report_titles;  ///< titles of the node's kernel reports (oops, WARN, …)
+  std::string death_cause = {};                   ///< cause of the node's death in one word; empty if unknown
 };
 const char* name_of(NodeState::Status status);
 
@@ -35,9 +35,9 @@ std::map<int, NodeState> node_states(const LabRecord& lab);
 std::string power_on_command(const LabRecord& lab, int node, const std::string& lab_option);
 /// Returns a message for each powered-off node, with the cause and the command that restarts the node: "node3
 /// is off (quorum): build/o2lab fault power-on node3".
-std::map<int, std::string> node_off_messages(const LabRecord& lab, const std::string& lab_option);
+std::map<int, std::string> powered_off_node_messages(const LabRecord& lab, const std::string& lab_option);
 /// If the node is powered off, prints the cause and the restart command on stderr and returns true.
-bool report_if_off(const LabRecord& lab, int node, const std::string& lab_option);
+bool report_if_node_powered_off(const LabRecord& lab, int node, const std::string& lab_option);
 
 /// Returns one line with the title of each kernel report (oops, WARN, …), for at most five reports per node.
 std::vector<std::string> kernel_report_lines(const std::map<int, NodeState>& states);

@@ -21,7 +21,7 @@ namespace o2lab {
 
 namespace {
 
-struct LabOptions : ExecOptions {
+struct RunningLabOptions : ExecOptions {
   std::string node;
   std::string lab;
   fs::path exit_codes;
@@ -31,7 +31,7 @@ struct LabOptions : ExecOptions {
 /// Waits until this process is in the terminal's foreground. Call this before starting ssh. In the
 /// background, the terminal keeps stopping ssh, so ssh could not run its SIGTERM handler and would not
 /// terminate.
-void wait_for_terminal() {
+void wait_until_in_foreground() {
   const pid_t foreground = ::tcgetpgrp(STDIN_FILENO);
   if (foreground < 0 || foreground == ::getpgrp()) return;
   fmt::print(
@@ -50,28 +50,29 @@ std::string node_status_text(const LabRecord& lab, int node, const NodeState& st
     case NodeState::Status::on:
       return ssh_login_command(lab, node);
     case NodeState::Status::off:
-      return "off: " + state.reason;
-    case NodeState::Status::silent:
-      return "does not answer SSH: " + state.reason;
+      return "off: " + state.status_reason;
+    case NodeState::Status::unresponsive:
+      return "does not answer SSH: " + state.status_reason;
   }
   return {};
 }
 
 }  // namespace
 
-static int run_status(const LabOptions& options) {
+static int run_status(const RunningLabOptions& options) {
   nlohmann::ordered_json out = nlohmann::ordered_json::array();
   std::string text;
   const std::vector<LabRecord> labs = running_labs();
   for (const LabRecord& lab :
        options.lab.empty() ? labs : std::vector{find_lab(options.lab, repository_root())}) {
-    const std::string lab_option = labs.size() > 1 || !is_of(lab, repository_root()) ? lab.id : "";
+    const std::string lab_option =
+        labs.size() > 1 || !belongs_to_checkout(lab, repository_root()) ? lab.id : "";
     const std::map<int, NodeState> states = node_states(lab);
     nlohmann::ordered_json nodes = nlohmann::ordered_json::array();
-    text += fmt::format("{}  {}  since {}  pid {}\n  {}\n", lab.id, lab.what, lab.started, lab.pid,
-                        lab.run_dir.native());
-    text += setup_of_lab(lab);
-    if (!is_of(lab, repository_root()))
+    text += fmt::format("{}  {}  since {}  pid {}\n  {}\n", lab.id, lab.activity, lab.started_wall_time,
+                        lab.pid, lab.run_dir.native());
+    text += describe_lab_setup(lab);
+    if (!belongs_to_checkout(lab, repository_root()))
       text += fmt::format("  started from the checkout {}\n", lab.repository.native());
     for (const auto& node : lab.nodes) {
       const NodeState& state = states.at(node.number);
@@ -79,8 +80,8 @@ static int run_status(const LabOptions& options) {
                        {"ssh_port", node.ssh_port},
                        {"ssh", ssh_login_command(lab, node.number)},
                        {"state", name_of(state.status)},
-                       {"why", state.reason},
-                       {"reports", state.reports}});
+                       {"why", state.status_reason},
+                       {"reports", state.kernel_report_titles}});
       text += fmt::format("  node{}  {}\n", node.number, node_status_text(lab, node.number, state));
       const std::string restart_command = power_on_command(lab, node.number, lab_option);
       if (state.status == NodeState::Status::off && !restart_command.empty())
@@ -88,10 +89,10 @@ static int run_status(const LabOptions& options) {
     }
     for (const std::string& line : kernel_report_lines(states)) text += fmt::format("  {}\n", line);
     out.push_back({{"id", lab.id},
-                   {"what", lab.what},
+                   {"what", lab.activity},
                    {"kernel", lab.kernel},
-                   {"cluster", lab.cluster},
-                   {"started", lab.started},
+                   {"cluster", lab.cluster_description},
+                   {"started", lab.started_wall_time},
                    {"run_dir", lab.run_dir.native()},
                    {"nodes", nodes}});
   }
@@ -100,47 +101,47 @@ static int run_status(const LabOptions& options) {
   return 0;
 }
 
-static int run_shell(const LabOptions& options) {
-  const LabRecord lab = lab_to_enter(options.lab, repository_root());
+static int run_shell(const RunningLabOptions& options) {
+  const LabRecord lab = find_lab_to_inspect(options.lab, repository_root());
   const auto node = find_node(lab, options.node);
-  if (report_if_off(lab, node.number, options.lab)) return kNoConnection;
+  if (report_if_node_powered_off(lab, node.number, options.lab)) return kExitCodeNoConnection;
   const fs::path ssh = find_program("ssh");
   if (ssh.empty()) fail(ErrorKind::environment, "ssh: not found: run `make deps`");
   const fs::path config = ssh_config(lab);
   const std::string name = fmt::format("node{}", node.number);
   const char* const argv[] = {"ssh", "-F", config.c_str(), name.c_str(), nullptr};
-  wait_for_terminal();
+  wait_until_in_foreground();
   ::execv(ssh.c_str(), const_cast<char* const*>(argv));
   fail_errno("exec ssh");
 }
 
-static int run_exec(const LabOptions& options) {
-  const LabRecord lab = lab_to_enter(options.lab, repository_root());
+static int run_exec(const RunningLabOptions& options) {
+  const LabRecord lab = find_lab_to_inspect(options.lab, repository_root());
   NodeCommand request;
-  request.command = remote_command(options.command);
-  request.limit = options.limit;
-  request.input = !options.no_input;
-  const SignalStop signals;
+  request.command = join_remote_command(options.command);
+  request.limit = options.timeout;
+  request.forwards_stdin = !options.no_stdin;
+  const StopSignalHandler signals;
   const StopFd gone;
-  std::optional<EverySecond> watch;
+  std::optional<OncePerSecondThread> watch;
   // The check for powered-off nodes reads the whole event log. It is skipped while a script case is running,
   // because the script calls `o2lab exec` many times while the log grows.
   std::map<int, std::string> off;
-  if (lab.by_hand || lab.kept) off = node_off_messages(lab, options.lab);
+  if (lab.manual || lab.kept_after_failure) off = powered_off_node_messages(lab, options.lab);
   std::map<int, int> codes;
   for (const auto& node : options.node == "all" ? lab.nodes : std::vector{find_node(lab, options.node)}) {
     if (off.count(node.number) == 0) {
       request.nodes.push_back(ssh_target(lab, node));
     } else {
       fmt::print(stderr, "o2lab: {}\n", off.at(node.number));
-      codes[node.number] = kNoConnection;
+      codes[node.number] = kExitCodeNoConnection;
     }
   }
-  request.prefixed = options.node == "all" && lab.nodes.size() > 1;
+  request.always_prefix_node_name = options.node == "all" && lab.nodes.size() > 1;
   if (options.node != "all" && !request.nodes.empty()) {
     // The event log is polled every second to notice that the node has died. The SSH connection would take
     // minutes to time out.
-    watch.emplace([&gone, events = lab.events, node = request.nodes.front().number] {
+    watch.emplace([&gone, events = lab.timeline_file, node = request.nodes.front().number] {
       const std::map<int, NodeState> states = node_states_from_events(events);
       const auto state = states.find(node);
       if (state != states.end() && state->second.status == NodeState::Status::off) gone.raise();
@@ -150,28 +151,28 @@ static int run_exec(const LabOptions& options) {
   int highest = 0;
   std::string lines;
   for (const auto& [node, code] : codes) {
-    if (code == kNoConnection && off.count(node) == 0 && (lab.by_hand || lab.kept))
-      report_if_off(lab, node, options.lab);
+    if (code == kExitCodeNoConnection && off.count(node) == 0 && (lab.manual || lab.kept_after_failure))
+      report_if_node_powered_off(lab, node, options.lab);
     highest = std::max(highest, code);
     lines += fmt::format("node{} {}\n", node, code);
   }
   if (!options.exit_codes.empty()) write_output(options.exit_codes, lines);
-  return signals.received() != 0 ? 128 + signals.received() : highest;
+  return signals.first_signal_received() != 0 ? 128 + signals.first_signal_received() : highest;
 }
 
-static int run_down(const LabOptions& options) {
+static int run_down(const RunningLabOptions& options) {
   const LabRecord lab = find_lab(options.lab, repository_root());
-  if (!lab.by_hand)
+  if (!lab.manual)
     fail(ErrorKind::input,
          "lab {} is in use by a test run ({}), so `o2lab down` cannot stop it: stop that run with Ctrl-C",
-         lab.id, lab.what);
-  const std::vector<std::string> reports = kernel_report_lines(node_states_from_events(lab.events));
+         lab.id, lab.activity);
+  const std::vector<std::string> reports = kernel_report_lines(node_states_from_events(lab.timeline_file));
   ::kill(lab.pid, SIGTERM);
   WaitHub hub;
   hub.wait(fmt::format("lab {} to end", lab.id), Deadline::in(60s), [&] {
-    const bool runs =
-        process_runs(lab.pid, lab.start_time) || process_runs(lab.supervisor, lab.supervisor_start_time);
-    return Seen{!runs, fmt::format("process {} or {} still runs", lab.pid, lab.supervisor)};
+    const bool runs = process_is_running(lab.pid, lab.start_time) ||
+                      process_is_running(lab.supervisor, lab.supervisor_start_time);
+    return PredicateResult{!runs, fmt::format("process {} or {} still runs", lab.pid, lab.supervisor)};
   });
   fmt::print("o2lab: lab {} ended\n", lab.id);
   for (const std::string& line : reports) fmt::print("o2lab: {}\n", line);
@@ -179,22 +180,22 @@ static int run_down(const LabOptions& options) {
 }
 
 int shell_command(Args& args) {
-  LabOptions options;
+  RunningLabOptions options;
   args.add("NODE", options.node, "node1, node2, … or 1, 2, …").required();
-  add_lab_option(args, options.lab);
+  add_lab_id_option(args, options.lab);
   if (!args.parse()) return 0;
   return run_shell(options);
 }
 
 int exec_command(Args& args) {
-  LabOptions options;
+  RunningLabOptions options;
   args.add("NODE", options.node, "node1, node2, … or all").required();
   args.add("CMD", options.command, "Command and arguments").required();
   add_exec_options(args, options);
   args.add("--exit-codes", options.exit_codes,
            "Write the exit code of each node to this file, as lines such as `node2 1`");
-  add_lab_option(args, options.lab);
-  args.footer(
+  add_lab_id_option(args, options.lab);
+  args.set_help_footer(
       R"(Stdin is forwarded to CMD, and its output is not buffered. With `all`, the nodes run CMD in parallel, each
 node gets the same stdin, and each output line is prefixed with the node's name.
 
@@ -208,16 +209,16 @@ CMD; 124 if --timeout expired.
 }
 
 int status_command(Args& args) {
-  LabOptions options;
-  args.flag("--json", options.json, "Print JSON");
+  RunningLabOptions options;
+  args.add_flag("--json", options.json, "Print JSON");
   args.add("--lab", options.lab, "Show only the lab with this ID");
   if (!args.parse()) return 0;
   return run_status(options);
 }
 
 int down_command(Args& args) {
-  LabOptions options;
-  add_lab_option(args, options.lab);
+  RunningLabOptions options;
+  add_lab_id_option(args, options.lab);
   if (!args.parse()) return 0;
   return run_down(options);
 }

@@ -43,12 +43,12 @@ struct UpOptions : ExecOptions {
   std::vector<std::string> stacks, file_systems;  ///< --stack, --fs
   std::string ready = "mounted";
   std::string mode = "disk";
-  std::string format;  ///< additional mkfs options
-  int nodes = 0;       ///< the value of --nodes; 0 starts all nodes of the topology
+  std::string mkfs_options;  ///< additional mkfs options
+  int nodes = 0;             ///< the value of --nodes; 0 starts all nodes of the topology
 };
 
 /// Returns the description of the cluster to start, built from the options of `o2lab up`.
-CaseSpec spec_of(const UpOptions& options) {
+CaseSpec case_spec_from_options(const UpOptions& options) {
   const Topology topology = find_topology(options.run.topology);
   CaseSpec spec;
   spec.suite = "up";
@@ -59,9 +59,9 @@ CaseSpec spec_of(const UpOptions& options) {
     fail(ErrorKind::input, "--nodes {}: topology {} has only {} nodes", options.nodes, topology.name,
          topology.nodes);
   spec.nodes = options.nodes > 0 ? options.nodes : topology.nodes;
-  if (const std::string error = format_error(options.format); !error.empty())
-    fail(ErrorKind::input, "--format \"{}\": {}", options.format, error);
-  spec.format = options.format;
+  if (const std::string error = format_error(options.mkfs_options); !error.empty())
+    fail(ErrorKind::input, "--format \"{}\": {}", options.mkfs_options, error);
+  spec.format = options.mkfs_options;
   spec.volumes = topology.volumes;
   spec.fence_method = topology.fence_method;
   spec.ready = ready_named(options.ready).value_or(Ready::mounted);
@@ -76,8 +76,8 @@ CaseSpec spec_of(const UpOptions& options) {
   const std::string stack = !options.stacks.empty()    ? options.stacks[0]
                             : topology.stack != "o2cb" ? topology.stack
                             : !default_stack.empty()   ? default_stack
-                                                       : stack_in(spec);
-  put_on_stack(spec, stack, file_system);
+                                                       : effective_stack(spec);
+  set_case_stack(spec, stack, file_system);
   if (options.mode == "user" && spec.heartbeat_mode != HeartbeatMode::user)
     fail(ErrorKind::input,
          "--mode user: the cluster stack {} does not support setting o2cb membership from user space", stack);
@@ -88,7 +88,7 @@ CaseSpec spec_of(const UpOptions& options) {
   return spec;
 }
 
-UpOptions with_topology(UpOptions options) {
+UpOptions with_resolved_topology(UpOptions options) {
   const bool needs_stack_image =
       (!options.stacks.empty() && std::string_view(stack_named(options.stacks[0]).image) == "stack") ||
       (!options.file_systems.empty() && options.file_systems[0] != kDefaultFileSystem);
@@ -98,15 +98,15 @@ UpOptions with_topology(UpOptions options) {
   return options;
 }
 
-void build_for_lab(const RunOptions& run, const CaseSpec& spec, const StopFd& stop) {
-  make_ready(run, stop, find_topology(run.topology).image);
-  for (const std::string& kernel : flavours_of(run, spec))
+void build_missing_image_and_kernels(const RunOptions& run, const CaseSpec& spec, const StopFd& stop) {
+  prepare_run(run, stop, find_topology(run.topology).image);
+  for (const std::string& kernel : kernel_flavours_for_case(run, spec))
     ensure_kernel_built(run.repository, kernel, stop, stderr);
 }
 
 /// The background lab process reports the result of its startup through a pipe, in a line that begins with
 /// this marker. All other lines in the pipe are its stderr, which is shown to the user.
-constexpr char kReplyMarker = '\1';
+constexpr char kStartupReplyPrefix = '\1';
 struct StartupReply {
   int code = 0;
   std::string text;
@@ -115,8 +115,8 @@ struct StartupReply {
 /// This byte replaces each newline in the text of a StartupReply, which must cross the pipe as a single line.
 constexpr char kEscapedNewline = '\2';
 
-void send_reply(int fd, const StartupReply& reply) {
-  std::string line = fmt::format("{}{} {}", kReplyMarker, reply.code, reply.text);
+void send_startup_reply(int fd, const StartupReply& reply) {
+  std::string line = fmt::format("{}{} {}", kStartupReplyPrefix, reply.code, reply.text);
   std::replace(line.begin(), line.end(), '\n', kEscapedNewline);
   line += '\n';
   [[maybe_unused]] const auto n = ::write(fd, line.data(), line.size());
@@ -125,7 +125,7 @@ void send_reply(int fd, const StartupReply& reply) {
 /// Waits for the line in which the background lab process reports the result of its startup. Waiting for EOF
 /// would not work, because the lab's supervisor process keeps the pipe open. Forwards Ctrl-C to the lab
 /// process, which has its own session and gets no signals from the terminal.
-StartupReply wait_for_reply(int fd, pid_t lab, const StopFd& stop, const std::string& topology) {
+StartupReply wait_for_startup_reply(int fd, pid_t lab, const StopFd& stop, const std::string& topology) {
   const TimePoint start = Clock::now();
   ActivityLine line;
   std::string text;
@@ -152,7 +152,7 @@ StartupReply wait_for_reply(int fd, pid_t lab, const StopFd& stop, const std::st
       const size_t space = received.find(' ');
       line.clear();
       std::replace(received.begin(), received.end(), kEscapedNewline, '\n');
-      if (received.starts_with(kReplyMarker) && space != std::string::npos)
+      if (received.starts_with(kStartupReplyPrefix) && space != std::string::npos)
         reply = {std::atoi(received.c_str() + 1), received.substr(space + 1)};
       else if (!stop_sent)
         fmt::print(stderr, "{}\n", received);
@@ -167,12 +167,13 @@ StartupReply wait_for_reply(int fd, pid_t lab, const StopFd& stop, const std::st
 int lab_process_main(const UpOptions& options, UniqueFd reply) {
   ::dup2(reply.get(), STDERR_FILENO);
   try {
-    const SignalStop signals;
+    const StopSignalHandler signals;
     ManualLab lab(options.run, signals.stop());
-    const CaseSpec spec = spec_of(options);
+    const CaseSpec spec = case_spec_from_options(options);
     Cluster& cluster = lab.restore(spec);
-    lab.open_to_requests(spec);
-    send_reply(reply.get(), {0, fmt::format("{} {}", lab.context().id(), lab.context().run_dir().native())});
+    lab.accept_requests(spec);
+    send_startup_reply(reply.get(),
+                       {0, fmt::format("{} {}", lab.context().id(), lab.context().run_dir().native())});
     ::dup2(STDIN_FILENO, STDERR_FILENO);  // /dev/null
     reply.reset();
     // This loop uses poll() instead of the WaitHub. The WaitHub would shut the lab down when a node fences or
@@ -184,17 +185,17 @@ int lab_process_main(const UpOptions& options, UniqueFd reply) {
     return 0;
   } catch (const Error& error) {
     if (!reply) return exit_code(error.kind());  // the reply was already sent
-    send_reply(reply.get(), {exit_code(error.kind()), error.what()});
+    send_startup_reply(reply.get(), {exit_code(error.kind()), error.what()});
     return exit_code(error.kind());
   }
 }
 
 }  // namespace
 
-static int run_up(const UpOptions& given) {
-  const UpOptions options = with_topology(given);
-  const CaseSpec spec = spec_of(options);  // report input errors before anything starts
-  build_for_lab(options.run, spec, SignalStop().stop());
+static int start_background_lab(const UpOptions& given) {
+  const UpOptions options = with_resolved_topology(given);
+  const CaseSpec spec = case_spec_from_options(options);  // report input errors before anything starts
+  build_missing_image_and_kernels(options.run, spec, StopSignalHandler().stop());
   for (const std::string& leftover : sweep_leftovers()) fmt::print(stderr, "o2lab: {}\n", leftover);
   int ends[2];
   if (::pipe2(ends, O_CLOEXEC) != 0) fail_errno("pipe");
@@ -211,8 +212,9 @@ static int run_up(const UpOptions& given) {
     std::_Exit(run_under_supervisor([&] { return lab_process_main(options, std::move(writing)); }));
   }
   writing.reset();
-  const SignalStop signals;
-  const StartupReply reply = wait_for_reply(reading.get(), child, signals.stop(), options.run.topology);
+  const StopSignalHandler signals;
+  const StartupReply reply =
+      wait_for_startup_reply(reading.get(), child, signals.stop(), options.run.topology);
   if (reply.code != 0) {
     ::waitpid(child, nullptr, 0);
     fmt::print(stderr, "o2lab: {}\n", reply.text);
@@ -222,14 +224,16 @@ static int run_up(const UpOptions& given) {
   fmt::print("o2lab: lab {} is up\n", reply.text);
   const std::vector<LabRecord> labs = running_labs();
   if (const auto lab = std::ranges::find(labs, id, &LabRecord::id); lab != labs.end())
-    fmt::print("{}", setup_of_lab(*lab));
-  Caller caller{typed_program()};
+    fmt::print("{}", describe_lab_setup(*lab));
+  UserInvocation caller{invoked_program_name()};
   for (const LabRecord& other : labs) {
-    if (other.id == id || !is_of(other, options.run.repository) || !(other.by_hand || other.kept)) continue;
+    if (other.id == id || !belongs_to_checkout(other, options.run.repository) ||
+        !(other.manual || other.kept_after_failure))
+      continue;
     fmt::print(
         "o2lab: the earlier lab {} ({}, since {}) is still running, so further commands must select a lab with --lab{}\n",
-        other.id, other.what, other.started,
-        other.by_hand ? "; to end it: " + Caller{caller.program, other.id}.command("down") : "");
+        other.id, other.activity, other.started_wall_time,
+        other.manual ? "; to end it: " + UserInvocation{caller.program, other.id}.command("down") : "");
     caller.lab = id;
   }
   fmt::print("next: {} status\n      {}\n      {} -- COMMAND\n      {}\n", caller.program,
@@ -237,19 +241,20 @@ static int run_up(const UpOptions& given) {
   return 0;
 }
 
-static int run_up_once(const UpOptions& given, const StopFd& stop) {
-  const UpOptions options = with_topology(given);
-  const CaseSpec spec = spec_of(options);
-  build_for_lab(options.run, spec, stop);
+static int run_command_in_temporary_lab(const UpOptions& given, const StopFd& stop) {
+  const UpOptions options = with_resolved_topology(given);
+  const CaseSpec spec = case_spec_from_options(options);
+  build_missing_image_and_kernels(options.run, spec, stop);
   try {
     ManualLab lab(options.run, stop);
     Cluster& cluster = lab.restore(spec);
     const LabRecord record = find_lab(lab.context().id(), options.run.repository);
-    fmt::print(stderr, "o2lab: kernel {}, {}\n", one_line(record.kernel, 1000), record.cluster);
+    fmt::print(stderr, "o2lab: kernel {}, {}\n", to_truncated_line(record.kernel, 1000),
+               record.cluster_description);
     const NodeCommand request{{ssh_target(record, record.nodes.front())},
-                              remote_command(options.command),
-                              options.limit,
-                              !options.no_input};
+                              join_remote_command(options.command),
+                              options.timeout,
+                              !options.no_stdin};
     const int code = exec_on_nodes(request, cluster.node(1).gone()).begin()->second;
     return stop.raised() ? kInterrupted : code;
   } catch (const Error&) {
@@ -275,16 +280,18 @@ int up_command(Args& args) {
       .one_of({"disk", "user"})
       .shows_default();
   add_stack_options(args, options.stacks, options.file_systems);
-  args.flag("--fresh", options.run.fresh, "Boot the nodes instead of restoring them from a checkpoint");
-  args.add("--kernel", options.run.flavour, kKernelHelp).shows_default();
+  args.add_flag("--fresh", options.run.without_checkpoints,
+                "Boot the nodes instead of restoring them from a checkpoint");
+  args.add("--kernel", options.run.flavour, kKernelOptionHelp).shows_default();
   add_host_options(args, options.run);
-  args.add("--nodes", options.nodes, "Start only this many of the topology's nodes").from(1, 16);
-  args.add("--format", options.format, "Additional mkfs options: '-b 1024 -C 65536 --fs-features=usrquota'");
+  args.add("--nodes", options.nodes, "Start only this many of the topology's nodes").in_range(1, 16);
+  args.add("--format", options.mkfs_options,
+           "Additional mkfs options: '-b 1024 -C 65536 --fs-features=usrquota'");
   add_exec_options(args, options);
   if (!args.parse()) return 0;
-  settle(options.run, args.line());
-  if (options.command.empty()) return run_up(options);
-  return supervised([&](const StopFd& stop) { return run_up_once(options, stop); });
+  normalize_run_options(options.run, args.command_line());
+  if (options.command.empty()) return start_background_lab(options);
+  return run_supervised([&](const StopFd& stop) { return run_command_in_temporary_lab(options, stop); });
 }
 
 }  // namespace o2lab

@@ -6,7 +6,7 @@
 
 namespace o2lab {
 
-std::vector<int> balance(const std::vector<Duration>& durations, int shards) {
+std::vector<int> balance_shards(const std::vector<Duration>& durations, int shards) {
   std::vector<size_t> order(durations.size());
   std::iota(order.begin(), order.end(), size_t{0});
   std::stable_sort(order.begin(), order.end(),

@@ -11,6 +11,6 @@ namespace o2lab {
 /// Returns the shard (counted from 0) of each case. The longest case is assigned first, always to the shard
 /// with the smallest total duration so far. The largest total is then at most 4/3 of the optimum (Graham's
 /// bound). Ties are broken by position, so the same input always gives the same result.
-std::vector<int> balance(const std::vector<Duration>& durations, int shards);
+std::vector<int> balance_shards(const std::vector<Duration>& durations, int shards);
 
 }  // namespace o2lab

@@ -16,9 +16,9 @@ TEST(Balance, AssignsEachCaseOnceAndEvenly) {
     const int shards = 1 + static_cast<int>(random() % 12);
     std::vector<Duration> lengths(random() % 200);
     for (Duration& one : lengths) one = std::chrono::milliseconds(random() % 90'000);
-    const std::vector<int> where = balance(lengths, shards);
+    const std::vector<int> where = balance_shards(lengths, shards);
     ASSERT_EQ(where.size(), lengths.size());
-    EXPECT_EQ(where, balance(lengths, shards)) << "the result is not deterministic";
+    EXPECT_EQ(where, balance_shards(lengths, shards)) << "the result is not deterministic";
     std::vector<Duration> load(static_cast<size_t>(shards), Duration::zero());
     for (size_t i = 0; i < where.size(); ++i) {
       ASSERT_GE(where[i], 0);
@@ -36,7 +36,7 @@ TEST(Balance, AssignsEachCaseOnceAndEvenly) {
 }
 
 TEST(Balance, KnownExample) {
-  const std::vector<int> where = balance({10s, 70s, 30s, 40s, 30s, 20s}, 2);
+  const std::vector<int> where = balance_shards({10s, 70s, 30s, 40s, 30s, 20s}, 2);
   EXPECT_EQ(where, (std::vector<int>{1, 0, 1, 1, 0, 1}));
 }
 
@@ -44,7 +44,7 @@ TEST(Balance, SeparatesLongCases) {
   // GoogleTest itself shards by index modulo, which would put all long cases into one shard.
   std::vector<Duration> lengths;
   for (int i = 0; i < 12; ++i) lengths.push_back(i % 3 == 0 ? 60s : 5s);
-  const std::vector<int> where = balance(lengths, 3);
+  const std::vector<int> where = balance_shards(lengths, 3);
   std::vector<Duration> load(3, Duration::zero());
   for (size_t i = 0; i < where.size(); ++i) load[static_cast<size_t>(where[i])] += lengths[i];
   EXPECT_LE(*std::max_element(load.begin(), load.end()), 120s);

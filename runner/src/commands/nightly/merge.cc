@@ -25,7 +25,7 @@ namespace {
 struct MergeOptions {
   std::vector<std::string> runs;
   std::string plan;
-  fs::path results = default_run_options().results;
+  fs::path results = default_run_options().results_dir;
 };
 
 /// Copies the directory of a case. Uses hard links if both paths are on the same file system.
@@ -44,28 +44,30 @@ void link_or_copy_case_dir(const fs::path& from, const fs::path& to) {
 /// Returns the IDs of the runs to delete from the history when the merged run `id` is stored. These are a
 /// previous copy of the merged run, the input runs, and any earlier merge of the input runs that was made
 /// before all shards had finished.
-std::vector<std::string> replaced_run_ids(RunHistory& history, const std::vector<MergePart>& parts,
+std::vector<std::string> replaced_run_ids(RunHistory& history, const std::vector<MergeInput>& parts,
                                           const std::string& id) {
   std::vector<std::string> out;
   const auto add = [&](const std::string& merged) {
     for (const std::string& pattern : {merged, merged + "-*"})
-      for (const std::string& row : history.runs(pattern)) out.push_back(row);
+      for (const std::string& row : history.run_ids_matching(pattern)) out.push_back(row);
   };
   add(id);
-  for (const MergePart& part : parts) {
+  for (const MergeInput& part : parts) {
     out.push_back(part.run.id);
-    if (!part.merged_before.empty() && part.merged_before != id) add(part.merged_before);
+    if (!part.previous_merged_run_id.empty() && part.previous_merged_run_id != id)
+      add(part.previous_merged_run_id);
   }
   return out;
 }
 
-void store_merged_in_history(const MergedRun& merged, const std::vector<MergePart>& parts,
-                             const fs::path& dir, const std::vector<CaseEvents>& events,
-                             ReportExtras& extras) {
+void update_history_after_merge(const MergedRun& merged, const std::vector<MergeInput>& parts,
+                                const fs::path& dir, const std::vector<CaseEvents>& events,
+                                ReportExtras& extras) {
   try {
     RunHistory history;
-    extras.past = history.before(merged.run);
-    add_merged(history, merged.run, dir, events, replaced_run_ids(history, parts, merged.run.id));
+    extras.earlier_results = history.earlier_results(merged.run);
+    store_merged_run_in_history(history, merged.run, dir, events,
+                                replaced_run_ids(history, parts, merged.run.id));
   } catch (const std::exception& error) {
     fmt::print(stderr, "o2lab: this run could not be stored in the history: {}\n", error.what());
   }
@@ -79,18 +81,18 @@ static int run_merge(const MergeOptions& options) {
     files.rlim_cur = files.rlim_max;
     ::setrlimit(RLIMIT_NOFILE, &files);
   }
-  std::vector<MergePart> parts;
-  for (const std::string& dir : options.runs) parts.push_back(read_part(dir));
+  std::vector<MergeInput> parts;
+  for (const std::string& dir : options.runs) parts.push_back(read_merge_input(dir));
   std::vector<ExpectedCase> expected;
   if (!options.plan.empty()) {
-    const NightPlan plan = read_plan(options.plan);
-    for (const MergePart& part : parts)
-      if (part.asked.plan != plan.id)
+    const NightlyPlan plan = read_plan(options.plan);
+    for (const MergeInput& part : parts)
+      if (part.request.nightly_plan_id != plan.id)
         fail(
             ErrorKind::input,
             "{}: this run was not started from the plan given with --plan: leave the run out, or give the plan that it used",
             part.dir.native());
-    expected = expected_of(plan);
+    expected = expected_cases_of(plan);
   }
   MergedRun merged = merge_runs(parts, expected);
   const fs::path dir = options.results / merged.run.id;
@@ -98,30 +100,31 @@ static int run_merge(const MergeOptions& options) {
   fs::remove_all(dir, error);
   fs::create_directories(dir / "cases", error);
   if (error) fail(ErrorKind::environment, "{}: cannot be created: {}", dir.native(), error.message());
-  for (const auto& [from, to] : merged.folders) link_or_copy_case_dir(from, dir / to);
+  for (const auto& [from, to] : merged.case_dirs_to_copy) link_or_copy_case_dir(from, dir / to);
   write_merged_verdicts(merged.run, dir);
   merged.events.write(dir / "events.jsonl", merged.run.wall_offset);
-  const std::vector<CaseEvents> events = split_events(merged.run, std::move(merged.events));
+  const std::vector<CaseEvents> events = split_events_by_case(merged.run, std::move(merged.events));
   ReportExtras extras;
-  store_merged_in_history(merged, parts, dir, events, extras);
+  update_history_after_merge(merged, parts, dir, events, extras);
   write_run_reports(merged.run, events, dir, std::move(extras));
-  for (const MergePart& part : parts) write_file(part.dir / kMergedFileName, dump({{"into", merged.run.id}}));
-  link_latest(options.results, merged.run.id);
+  for (const MergeInput& part : parts)
+    write_file(part.dir / kMergedMarkerFileName, pretty_json({{"into", merged.run.id}}));
+  update_latest_run_link(options.results, merged.run.id);
 
   fmt::print("{}", console_summary(merged.run, dir, ::isatty(STDOUT_FILENO) == 1));
-  for (const std::string& line : merged.lost) fmt::print(stderr, "o2lab: {}\n", line);
+  for (const std::string& line : merged.missing_result_messages) fmt::print(stderr, "o2lab: {}\n", line);
   return exit_code_of(merged.run);
 }
 
 int merge_command(Args& args) {
   MergeOptions options;
-  args.add("RUN", options.runs, "Run directories to merge, finished or not").required().takes(1, -1);
+  args.add("RUN", options.runs, "Run directories to merge, finished or not").required().value_count(1, -1);
   args.add(
           "--plan", options.plan,
           "Plan file from `o2lab plan`, used to detect cases without a result; default: expect the cases that each run selected")
       .existing_file();
   add_results_option(args, options.results, "Directory in which the merged run directory is created");
-  args.footer(
+  args.set_help_footer(
       R"(Runs on the same kernel and topology are shards of one leg. A case may occur in only one shard of a leg:
 duplicates are listed, and nothing is written. An expected case or --repeat round without a result is
 reported as lost and gets the verdict error. The exit code is 1 if a result is lost, if a part did not

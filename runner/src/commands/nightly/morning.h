@@ -21,11 +21,11 @@ namespace o2lab {
 constexpr double kNightlyConfidence = 0.99;
 
 /// How often one case ran and failed in one stored run.
-struct NightlyRunRate {
-  std::string id;
+struct RunFailureRate {
+  std::string run_id;
   std::string started;
   std::string kernel_hash;
-  bool tonight = false;  ///< the run belongs to the latest nightly run
+  bool is_in_latest_nightly = false;  ///< the run belongs to the latest nightly run
   FailureRate rate;
 };
 
@@ -37,21 +37,21 @@ const char* name_of(CaseStatus status);
 struct NightlyCase {
   CaseKey key;
   CaseStatus status = CaseStatus::passes;
-  FailureRate tonight, before;
-  std::vector<NightlyRunRate> runs;  ///< runs with a verdict, oldest first
+  FailureRate latest_failure_rate, earlier_failure_rate;
+  std::vector<RunFailureRate> run_failure_rates;  ///< runs with a verdict, oldest first
   /// The index in `run_failure_rates` of the run in which the case began to fail, or began to pass again;
   /// nullopt if unknown.
-  std::optional<size_t> since;
+  std::optional<size_t> status_change_run_index;
   /// The most likely change point of the failure rate over all runs. It is a rise if the case failed in the
   /// latest nightly run, otherwise a fall.
-  RateChange change;
+  FailureRateChange failure_rate_change;
   /// The result that the report links to. It is the last failure in the latest nightly run, if there is one.
   /// Otherwise it is the last earlier failure if the case is flaky, or else the last result.
-  StoredCase shown;
+  StoredCase linked_result;
   /// The run ID and case directory of each failure in the latest nightly run, oldest first.
-  std::vector<std::pair<std::string, std::string>> failures;
-  std::string why;      ///< one sentence that explains `status`
-  bool is_new = false;  ///< the case needs attention, and the previous nightly report did not show this
+  std::vector<std::pair<std::string, std::string>> failed_run_ids_and_dirs;
+  std::string explanation;  ///< one sentence that explains `status`
+  bool is_new = false;      ///< the case needs attention, and the previous nightly report did not show this
 };
 
 /// A significant change of one measured duration of a case, with the measurements from all runs.
@@ -62,36 +62,38 @@ struct DurationChange {
     std::vector<double> seconds;
   };
   CaseKey key;
-  std::string name;       ///< name of the measured interval, or kWholeCaseIntervalName
-  std::vector<Run> runs;  ///< the runs that measured the duration, oldest first
-  size_t since = 0;  ///< index in `runs` of the first run after the change; earlier runs are the baseline
-  std::vector<double> before, now;
-  Shift shift;
-  std::string linked_run;     ///< ID of the last run that measured the duration
-  std::string linked_folder;  ///< directory of the case within the linked run
-  bool is_new = false;        ///< the previous nightly report did not have enough data to show this change
+  std::string interval_name;  ///< name of the measured interval, or kWholeCaseIntervalName
+  std::vector<Run> runs;      ///< the runs that measured the duration, oldest first
+  size_t first_changed_run_index =
+      0;  ///< index in `runs` of the first run after the change; earlier runs are the baseline
+  std::vector<double> seconds_before, seconds_after;
+  LocationShift shift;
+  std::string linked_run_id;    ///< ID of the last run that measured the duration
+  std::string linked_case_dir;  ///< directory of the case within the linked run
+  bool is_new = false;          ///< the previous nightly report did not have enough data to show this change
 };
 
 /// The durations that changed significantly.
 struct DurationChanges {
-  size_t looked_at = 0;  ///< number of durations measured in both the latest nightly run and earlier runs
-  size_t too_few = 0;    ///< number of durations with too few measurements for a statistical test
+  size_t compared = 0;  ///< number of durations measured in both the latest nightly run and earlier runs
+  size_t num_with_too_few_samples =
+      0;  ///< number of durations with too few measurements for a statistical test
   /// The confidence level used for each duration. It is Bonferroni-corrected, so that the confidence
   /// intervals of all durations together reach kNightlyConfidence.
-  double confidence = 0;
+  double confidence_level_per_interval = 0;
   std::vector<DurationChange> slower, faster;
   /// change of the cases' total durations from earlier runs to the latest nightly run
-  OverallChange overall;
+  OverallDurationChange overall;
 };
 
 /// A kernel report (such as an oops or a lockdep warning) that occurred in the latest nightly run.
 struct NightlyKernelReport {
   ReportFingerprint fingerprint;
   std::string kind;
-  size_t count = 0;
-  std::vector<std::string> cases, nodes, runs;  ///< where the report occurred, without duplicates
-  std::string linked_run, linked_folder;        ///< run and case directory of one occurrence
-  std::string first_run, first_started;         ///< ID and start time of the first run with this report
+  size_t occurrence_count = 0;
+  std::vector<std::string> cases, nodes, runs;     ///< where the report occurred, without duplicates
+  std::string linked_run_id, linked_case_dir;      ///< run and case directory of one occurrence
+  std::string first_seen_run_id, first_seen_time;  ///< ID and start time of the first run with this report
   bool is_new = false;
 };
 
@@ -99,23 +101,24 @@ struct NightlyKernelReport {
 /// same kernel flavour and topology.
 struct MissingCase {
   CaseKey key;
-  std::string run, started;  ///< ID and start time of the last run with a verdict for the case
-  std::string reason;        ///< why the latest nightly run skipped the case; empty if it was not selected
+  std::string last_run_id,
+      last_run_start_time;  ///< ID and start time of the last run with a verdict for the case
+  std::string skip_reason;  ///< why the latest nightly run skipped the case; empty if it was not selected
 };
 
 struct NightlyReport {
-  std::vector<StoredRun> night;    ///< the runs that make up the latest nightly run, oldest first
+  std::vector<StoredRun> runs;     ///< the runs that make up the latest nightly run, oldest first
   std::vector<NightlyCase> cases;  ///< all cases of the latest nightly run, sorted by name
-  DurationChanges times;
-  std::vector<NightlyKernelReport> reports;  ///< kernel reports, those never seen before first
+  DurationChanges duration_changes;
+  std::vector<NightlyKernelReport> kernel_reports;  ///< kernel reports, those never seen before first
   /// cases that ran in the previous week, but not in the latest nightly run
-  std::vector<MissingCase> missing;
+  std::vector<MissingCase> missing_cases;
   /// The combinations of kernel flavour and topology that ran in the previous week, but not in the latest
   /// nightly run. CaseKey::name is empty in these entries.
-  std::vector<MissingCase> not_run;
+  std::vector<MissingCase> missing_configurations;
   /// IDs of the runs in `runs` or the results directory that did not finish
-  std::vector<std::string> unfinished;
-  std::vector<const NightlyCase*> of(CaseStatus status) const;
+  std::vector<std::string> unfinished_run_ids;
+  std::vector<const NightlyCase*> cases_with_status(CaseStatus status) const;
   bool has_anything_new() const;
 };
 
@@ -128,14 +131,14 @@ std::vector<StoredRun> latest_nightly_runs(std::vector<StoredRun> runs, int64_t 
 /// first. `known_reports` holds the kernel reports of earlier runs.
 NightlyReport build_nightly_report(std::vector<StoredRun> night, const std::vector<StoredCase>& tonight,
                                    const std::vector<StoredCase>& earlier,
-                                   const std::vector<SeenReport>& known_reports);
+                                   const std::vector<FirstSeenKernelReport>& known_reports);
 
 // The following functions each compute one section of the report for build_nightly_report().
 std::vector<NightlyCase> classify_cases(const std::vector<StoredCase>& tonight,
                                         const std::vector<StoredCase>& earlier);
 DurationChanges find_duration_changes(const std::vector<StoredCase>& tonight,
                                       const std::vector<StoredCase>& earlier);
-std::vector<NightlyKernelReport> group_kernel_reports(const std::vector<StoredCase>& tonight,
-                                                      const std::vector<SeenReport>& known_reports);
+std::vector<NightlyKernelReport> group_kernel_reports(
+    const std::vector<StoredCase>& tonight, const std::vector<FirstSeenKernelReport>& known_reports);
 
 }  // namespace o2lab

@@ -15,50 +15,51 @@ struct CaseHistory {
   std::vector<const StoredCase*> tonight, earlier;
 };
 
-void add_run_rates(std::vector<NightlyRunRate>& runs, const std::vector<const StoredCase*>& results,
-                   bool tonight) {
+void append_run_failure_rates(std::vector<RunFailureRate>& runs,
+                              const std::vector<const StoredCase*>& results, bool tonight) {
   for (const StoredCase* one : results) {
     if (!one->has_verdict()) continue;
-    if (runs.empty() || runs.back().id != one->run)
-      runs.push_back({one->run, one->started, one->kernel_hash, tonight, {}});
+    if (runs.empty() || runs.back().run_id != one->run_id)
+      runs.push_back({one->run_id, one->run_start_time, one->kernel_hash, tonight, {}});
     ++runs.back().rate.ran;
     runs.back().rate.failed += one->failed() ? 1 : 0;
   }
 }
 
-std::vector<FailureRate> rates_of(const std::vector<NightlyRunRate>& runs, bool include_latest_nightly) {
+std::vector<FailureRate> failure_rates_of_runs(const std::vector<RunFailureRate>& runs,
+                                               bool include_latest_nightly) {
   std::vector<FailureRate> out;
-  for (const NightlyRunRate& run : runs)
-    if (include_latest_nightly || !run.tonight) out.push_back(run.rate);
+  for (const RunFailureRate& run : runs)
+    if (include_latest_nightly || !run.is_in_latest_nightly) out.push_back(run.rate);
   return out;
 }
 
 /// Finds the consecutive runs just before index `end` in which every trial failed, and returns the index of
 /// the first of them. Returns runs.size() if there are no such runs, or if any trial failed in an earlier
 /// run.
-size_t failing_since(const std::vector<NightlyRunRate>& runs, size_t end) {
+size_t failure_streak_start_index(const std::vector<RunFailureRate>& runs, size_t end) {
   size_t first = end;
   while (first > 0 && runs[first - 1].rate.failed == runs[first - 1].rate.ran) --first;
-  const auto failed = [](const NightlyRunRate& run) { return run.rate.failed > 0; };
+  const auto failed = [](const RunFailureRate& run) { return run.rate.failed > 0; };
   const bool clean = std::none_of(runs.begin(), runs.begin() + static_cast<std::ptrdiff_t>(first), failed);
   return clean && first < end ? first : runs.size();
 }
 
 /// Returns the index of the first run that belongs to the latest nightly run, or runs.size() if there is
 /// none.
-size_t first_of_tonight(const std::vector<NightlyRunRate>& runs) {
-  const auto found =
-      std::find_if(runs.begin(), runs.end(), [](const NightlyRunRate& run) { return run.tonight; });
+size_t first_latest_nightly_run_index(const std::vector<RunFailureRate>& runs) {
+  const auto found = std::find_if(runs.begin(), runs.end(),
+                                  [](const RunFailureRate& run) { return run.is_in_latest_nightly; });
   return static_cast<size_t>(found - runs.begin());
 }
 
 /// Returns whether the case both passed and failed on the same kernel build. A kernel change alone then
 /// cannot explain the failures.
-bool kernel_passed_and_failed(const std::vector<NightlyRunRate>& runs) {
+bool any_kernel_both_passed_and_failed(const std::vector<RunFailureRate>& runs) {
   std::map<std::string, FailureRate> kernels;
-  for (const NightlyRunRate& run : runs) {
+  for (const RunFailureRate& run : runs) {
     // A run without a kernel hash is keyed by its run ID, so that it is not grouped with any other run.
-    FailureRate& rate = kernels[run.kernel_hash.empty() ? run.id : run.kernel_hash];
+    FailureRate& rate = kernels[run.kernel_hash.empty() ? run.run_id : run.kernel_hash];
     rate.ran += run.rate.ran;
     rate.failed += run.rate.failed;
   }
@@ -68,10 +69,10 @@ bool kernel_passed_and_failed(const std::vector<NightlyRunRate>& runs) {
 }
 
 /// Counts the groups of consecutive runs with failures.
-int failure_groups(const std::vector<NightlyRunRate>& runs) {
+int count_failure_streaks(const std::vector<RunFailureRate>& runs) {
   int out = 0;
   bool inside = false;
-  for (const NightlyRunRate& run : runs) {
+  for (const RunFailureRate& run : runs) {
     if (run.rate.failed > 0 && !inside) ++out;
     inside = run.rate.failed > 0;
   }
@@ -82,107 +83,121 @@ std::string format_probability(double probability) {
   return probability <= 0.0001 ? "at most 0.0001" : fmt::format("{:.2g}", probability);
 }
 
-FailureRate total_rate(const NightlyCase& nightly_case) {
-  return {nightly_case.tonight.ran + nightly_case.before.ran,
-          nightly_case.tonight.failed + nightly_case.before.failed};
+FailureRate overall_failure_rate(const NightlyCase& nightly_case) {
+  return {nightly_case.latest_failure_rate.ran + nightly_case.earlier_failure_rate.ran,
+          nightly_case.latest_failure_rate.failed + nightly_case.earlier_failure_rate.failed};
 }
 
-void classify_failing(NightlyCase& nightly_case, double significance_level) {
-  const size_t first_tonight = first_of_tonight(nightly_case.runs);
-  if (nightly_case.before.failed == 0) {
-    nightly_case.since = first_tonight;
+void classify_failing_case(NightlyCase& nightly_case, double significance_level) {
+  const size_t first_tonight = first_latest_nightly_run_index(nightly_case.run_failure_rates);
+  if (nightly_case.earlier_failure_rate.failed == 0) {
+    nightly_case.status_change_run_index = first_tonight;
     nightly_case.status = CaseStatus::new_failure;
     nightly_case.is_new = true;
-    if (nightly_case.before.ran == 0) {
-      nightly_case.why = fmt::format("{} of {} failed; there is no earlier run", nightly_case.tonight.failed,
-                                     nightly_case.tonight.ran);
+    if (nightly_case.earlier_failure_rate.ran == 0) {
+      nightly_case.explanation =
+          fmt::format("{} of {} failed; there is no earlier run", nightly_case.latest_failure_rate.failed,
+                      nightly_case.latest_failure_rate.ran);
       return;
     }
-    nightly_case.why =
+    nightly_case.explanation =
         fmt::format("{} of {} failed, none of {} before; the probability of that by chance is {}",
-                    nightly_case.tonight.failed, nightly_case.tonight.ran, nightly_case.before.ran,
-                    format_probability(fisher(nightly_case.tonight.failed, nightly_case.tonight.ran, 0,
-                                              nightly_case.before.ran)));
-    if (nightly_case.tonight.failed < nightly_case.tonight.ran)
-      nightly_case.why += "; not every time, so it may be flaky";
+                    nightly_case.latest_failure_rate.failed, nightly_case.latest_failure_rate.ran,
+                    nightly_case.earlier_failure_rate.ran,
+                    format_probability(fisher_exact_p_value(nightly_case.latest_failure_rate.failed,
+                                                            nightly_case.latest_failure_rate.ran, 0,
+                                                            nightly_case.earlier_failure_rate.ran)));
+    if (nightly_case.latest_failure_rate.failed < nightly_case.latest_failure_rate.ran)
+      nightly_case.explanation += "; not every time, so it may be flaky";
     return;
   }
-  if (const size_t from = failing_since(nightly_case.runs, nightly_case.runs.size()); from < first_tonight) {
+  if (const size_t from =
+          failure_streak_start_index(nightly_case.run_failure_rates, nightly_case.run_failure_rates.size());
+      from < first_tonight) {
     nightly_case.status = CaseStatus::still_failing;
-    nightly_case.since = from;
-    nightly_case.why =
-        fmt::format("all {} trials since then failed, none before", total_rate(nightly_case).failed);
+    nightly_case.status_change_run_index = from;
+    nightly_case.explanation = fmt::format("all {} trials since then failed, none before",
+                                           overall_failure_rate(nightly_case).failed);
     return;
   }
-  const bool significant =
-      nightly_case.change.first > 0 && nightly_case.change.probability <= significance_level;
+  const bool significant = nightly_case.failure_rate_change.first_changed_run_index > 0 &&
+                           nightly_case.failure_rate_change.p_value <= significance_level;
   if (!significant) {
     nightly_case.status = CaseStatus::flaky;
-    nightly_case.why =
+    nightly_case.explanation =
         fmt::format("{}; no evidence of a regression: the probability of this order at a constant rate is {}",
-                    text_of(total_rate(nightly_case)), format_probability(nightly_case.change.probability));
+                    text_of(overall_failure_rate(nightly_case)),
+                    format_probability(nightly_case.failure_rate_change.p_value));
     return;
   }
-  nightly_case.since = nightly_case.change.first;
-  nightly_case.is_new =
-      rate_change(rates_of(nightly_case.runs, false), RateDirection::up).probability > significance_level;
+  nightly_case.status_change_run_index = nightly_case.failure_rate_change.first_changed_run_index;
+  nightly_case.is_new = detect_failure_rate_change(
+                            failure_rates_of_runs(nightly_case.run_failure_rates, false), RateDirection::up)
+                            .p_value > significance_level;
   nightly_case.status = nightly_case.is_new ? CaseStatus::new_failure : CaseStatus::still_failing;
-  nightly_case.why = fmt::format(
+  nightly_case.explanation = fmt::format(
       "fails more often: {} of {} since then, {} of {} before; the probability of that at a constant rate is {}",
-      nightly_case.change.after.failed, nightly_case.change.after.ran, nightly_case.change.before.failed,
-      nightly_case.change.before.ran, format_probability(nightly_case.change.probability));
+      nightly_case.failure_rate_change.after.failed, nightly_case.failure_rate_change.after.ran,
+      nightly_case.failure_rate_change.before.failed, nightly_case.failure_rate_change.before.ran,
+      format_probability(nightly_case.failure_rate_change.p_value));
 }
 
-void classify_passing(NightlyCase& nightly_case, double significance_level) {
-  if (nightly_case.before.failed == 0) return;
-  const size_t first_tonight = first_of_tonight(nightly_case.runs);
-  const bool same_kernel_varies = kernel_passed_and_failed(nightly_case.runs);
-  const bool significant =
-      nightly_case.change.first > 0 && nightly_case.change.probability <= significance_level;
-  const bool had_failure_streak = failing_since(nightly_case.runs, first_tonight) < first_tonight;
+void classify_passing_case(NightlyCase& nightly_case, double significance_level) {
+  if (nightly_case.earlier_failure_rate.failed == 0) return;
+  const size_t first_tonight = first_latest_nightly_run_index(nightly_case.run_failure_rates);
+  const bool same_kernel_varies = any_kernel_both_passed_and_failed(nightly_case.run_failure_rates);
+  const bool significant = nightly_case.failure_rate_change.first_changed_run_index > 0 &&
+                           nightly_case.failure_rate_change.p_value <= significance_level;
+  const bool had_failure_streak =
+      failure_streak_start_index(nightly_case.run_failure_rates, first_tonight) < first_tonight;
   const bool was_significant =
-      significant &&
-      rate_change(rates_of(nightly_case.runs, false), RateDirection::down).probability <= significance_level;
+      significant && detect_failure_rate_change(failure_rates_of_runs(nightly_case.run_failure_rates, false),
+                                                RateDirection::down)
+                             .p_value <= significance_level;
   if ((had_failure_streak && !same_kernel_varies) || (significant && !was_significant)) {
     nightly_case.status = CaseStatus::fixed;
-    nightly_case.since = significant ? nightly_case.change.first : first_tonight;
-    nightly_case.why =
-        fmt::format("{} of {} failed before", nightly_case.before.failed, nightly_case.before.ran);
+    nightly_case.status_change_run_index =
+        significant ? nightly_case.failure_rate_change.first_changed_run_index : first_tonight;
+    nightly_case.explanation = fmt::format("{} of {} failed before", nightly_case.earlier_failure_rate.failed,
+                                           nightly_case.earlier_failure_rate.ran);
     if (had_failure_streak && !same_kernel_varies)
-      nightly_case.why += ", all of the last ones; passes on another kernel";
+      nightly_case.explanation += ", all of the last ones; passes on another kernel";
     else
-      nightly_case.why += fmt::format("; the probability of this order at a constant rate is {}",
-                                      format_probability(nightly_case.change.probability));
+      nightly_case.explanation += fmt::format("; the probability of this order at a constant rate is {}",
+                                              format_probability(nightly_case.failure_rate_change.p_value));
     return;
   }
-  if (significant || !(same_kernel_varies || failure_groups(nightly_case.runs) > 1)) return;
+  if (significant || !(same_kernel_varies || count_failure_streaks(nightly_case.run_failure_rates) > 1))
+    return;
   nightly_case.status = CaseStatus::flaky;
-  nightly_case.why = text_of(total_rate(nightly_case)) +
-                     (same_kernel_varies ? "; the same kernel passed and failed it" : "");
+  nightly_case.explanation = text_of(overall_failure_rate(nightly_case)) +
+                             (same_kernel_varies ? "; the same kernel passed and failed it" : "");
 }
 
 /// Adds to the classification of a case the results of the latest nightly run that have the verdict error (an
 /// infrastructure error or a missing result), even if other repetitions of the case passed or failed.
-void classify_errors(NightlyCase& nightly_case, const CaseHistory& results) {
+void classify_infrastructure_errors(NightlyCase& nightly_case, const CaseHistory& results) {
   const auto is_error = [](const StoredCase* one) { return one->verdict == "error"; };
   const ptrdiff_t errors = std::ranges::count_if(results.tonight, is_error);
   if (errors == 0) return;
-  if (nightly_case.tonight.failed == 0) nightly_case.status = CaseStatus::no_verdict;
-  if (nightly_case.tonight.ran > 0)
-    nightly_case.why += fmt::format("{}{} of {} results are errors", nightly_case.why.empty() ? "" : "; ",
-                                    errors, results.tonight.size());
+  if (nightly_case.latest_failure_rate.failed == 0) nightly_case.status = CaseStatus::no_verdict;
+  if (nightly_case.latest_failure_rate.ran > 0)
+    nightly_case.explanation +=
+        fmt::format("{}{} of {} results are errors", nightly_case.explanation.empty() ? "" : "; ", errors,
+                    results.tonight.size());
   // The case is marked as new if the previous run had no errors. It is also marked as new if the previous run
   // had a pass or fail verdict and the latest nightly run has none.
   bool had_error = false, had_verdict = false;
   for (const StoredCase* one : results.earlier)
-    if (one->run == results.earlier.back()->run) {
+    if (one->run_id == results.earlier.back()->run_id) {
       had_error = had_error || is_error(one);
       had_verdict = had_verdict || one->has_verdict();
     }
-  nightly_case.is_new = nightly_case.is_new || !had_error || (nightly_case.tonight.ran == 0 && had_verdict);
+  nightly_case.is_new =
+      nightly_case.is_new || !had_error || (nightly_case.latest_failure_rate.ran == 0 && had_verdict);
 }
 
-const StoredCase& result_to_show(const CaseHistory& results, CaseStatus status) {
+const StoredCase& result_to_link_in_report(const CaseHistory& results, CaseStatus status) {
   const auto last_failed = [](const std::vector<const StoredCase*>& all) -> const StoredCase* {
     const auto found =
         std::find_if(all.rbegin(), all.rend(), [](const StoredCase* one) { return one->failed(); });
@@ -229,16 +244,17 @@ std::vector<NightlyCase> classify_cases(const std::vector<StoredCase>& tonight,
   for (const auto& [key, results] : all) {
     NightlyCase c;
     c.key = key;
-    add_run_rates(c.runs, results.earlier, false);
-    add_run_rates(c.runs, results.tonight, true);
-    for (const NightlyRunRate& run : c.runs) {
-      FailureRate& side = run.tonight ? c.tonight : c.before;
+    append_run_failure_rates(c.run_failure_rates, results.earlier, false);
+    append_run_failure_rates(c.run_failure_rates, results.tonight, true);
+    for (const RunFailureRate& run : c.run_failure_rates) {
+      FailureRate& side = run.is_in_latest_nightly ? c.latest_failure_rate : c.earlier_failure_rate;
       side.ran += run.rate.ran;
       side.failed += run.rate.failed;
     }
-    if (c.before.failed > 0 && c.tonight.ran > 0) {
-      c.change =
-          rate_change(rates_of(c.runs, true), c.tonight.failed > 0 ? RateDirection::up : RateDirection::down);
+    if (c.earlier_failure_rate.failed > 0 && c.latest_failure_rate.ran > 0) {
+      c.failure_rate_change = detect_failure_rate_change(
+          failure_rates_of_runs(c.run_failure_rates, true),
+          c.latest_failure_rate.failed > 0 ? RateDirection::up : RateDirection::down);
       ++hypothesis_tests;
     }
     out.push_back(std::move(c));
@@ -248,21 +264,22 @@ std::vector<NightlyCase> classify_cases(const std::vector<StoredCase>& tonight,
   for (NightlyCase& c : out) {
     const CaseHistory& results = all.at(c.key);
     const bool as_expected =
-        std::all_of(results.tonight.begin(), results.tonight.end(),
-                    [](const StoredCase* one) { return one->verdict != "fail" || !one->expected.empty(); });
-    if (c.tonight.failed == 0) {
-      classify_errors(c, results);
-      if (c.status == CaseStatus::passes) classify_passing(c, significance_level);
+        std::all_of(results.tonight.begin(), results.tonight.end(), [](const StoredCase* one) {
+          return one->verdict != "fail" || !one->expected_failure_reason.empty();
+        });
+    if (c.latest_failure_rate.failed == 0) {
+      classify_infrastructure_errors(c, results);
+      if (c.status == CaseStatus::passes) classify_passing_case(c, significance_level);
     } else if (as_expected) {
       c.status = CaseStatus::known_failure;
-      c.why = text_of(c.tonight);
+      c.explanation = text_of(c.latest_failure_rate);
     } else {
-      classify_failing(c, significance_level);
+      classify_failing_case(c, significance_level);
     }
-    if (c.tonight.failed > 0) classify_errors(c, results);
-    c.shown = result_to_show(results, c.status);
+    if (c.latest_failure_rate.failed > 0) classify_infrastructure_errors(c, results);
+    c.linked_result = result_to_link_in_report(results, c.status);
     for (const StoredCase* one : results.tonight)
-      if (one->failed()) c.failures.emplace_back(one->run, one->folder);
+      if (one->failed()) c.failed_run_ids_and_dirs.emplace_back(one->run_id, one->case_dir);
   }
   return out;
 }

@@ -20,11 +20,11 @@ namespace o2lab {
 
 namespace {
 
-struct MorningOptions {
+struct NightlyReportOptions {
   std::vector<std::string> runs;
   int max_age = 24;  ///< maximum time since the newest run ended, in hours
   int against_runs = 20;
-  fs::path results = default_run_options().results;
+  fs::path results = default_run_options().results_dir;
   std::string page;
   bool mail = false;
   bool json = false;
@@ -34,7 +34,7 @@ struct MorningOptions {
 std::vector<StoredRun> requested_runs(RunHistory& history, const std::vector<std::string>& arguments) {
   std::set<std::string> ids;
   for (const std::string& one : arguments)
-    for (const std::string& id : matching_run_ids(history, resolve_run_argument(history, one)))
+    for (const std::string& id : matching_run_ids(history, run_id_pattern_from_argument(history, one)))
       ids.insert(id);
   std::vector<StoredRun> all = history.stored_runs();
   std::erase_if(all, [&](const StoredRun& run) { return ids.count(run.id) == 0; });
@@ -47,15 +47,15 @@ std::string nothing_ran_message(const std::vector<StoredRun>& all_stored_runs, b
   if (all_stored_runs.empty() || has_recent_runs)
     return fmt::format(
         "nothing ran: no stored run has a case with a verdict: `{0} run` stores its results itself, and `{0} history --import results/*` imports runs from another machine; if the runs used --results, pass the same option here",
-        typed_program());
+        invoked_program_name());
   const StoredRun& newest = *std::ranges::max_element(all_stored_runs, {}, &StoredRun::ended_ns);
   return fmt::format(
       "nothing ran since {}, when run {} ended: check that the nightly run was started, or select older runs with --max-age HOURS or --night",
       wall_time(from_ns(newest.ended_ns - wall_offset_ns())).substr(0, 16) + "Z", newest.id);
 }
 
-std::vector<std::string> unfinished_tonight(const std::vector<StoredRun>& night,
-                                            const MorningOptions& options) {
+std::vector<std::string> unfinished_nightly_run_ids(const std::vector<StoredRun>& night,
+                                                    const NightlyReportOptions& options) {
   const std::vector<std::string> stored = unfinished_runs(night);
   std::set<std::string> ids(stored.begin(), stored.end());
   if (options.runs.empty()) {
@@ -80,7 +80,7 @@ void write_html_file(const fs::path& file, const std::string& text) {
 
 }  // namespace
 
-static int run_morning(const MorningOptions& options) {
+static int run_nightly_report_command(const NightlyReportOptions& options) {
   RunHistory history =
       open_history_for_run(options.runs.empty() ? "" : options.runs.front(), options.results);
   const std::vector<StoredRun> all = history.stored_runs();
@@ -97,14 +97,15 @@ static int run_morning(const MorningOptions& options) {
     return 4;
   }
   const int64_t begin = night.front().started_ns;
-  NightlyReport nightly = build_nightly_report(
-      night, tonight, history.earlier_cases(begin, options.against_runs), history.reports_before(begin));
-  nightly.unfinished = unfinished_tonight(night, options);
+  NightlyReport nightly =
+      build_nightly_report(night, tonight, history.earlier_cases(begin, options.against_runs),
+                           history.kernel_reports_before(begin));
+  nightly.unfinished_run_ids = unfinished_nightly_run_ids(night, options);
   const fs::path page =
       fs::absolute(options.page.empty() ? options.results / "morning.html" : fs::path(options.page));
   write_html_file(page, nightly_report_html(nightly, RunFileLinks(all, page)));
   if (options.json)
-    fmt::print("{}", dump(nightly_report_json(nightly)));
+    fmt::print("{}", pretty_json(nightly_report_json(nightly)));
   else if (options.mail)
     fmt::print("{}", nightly_report_mail(nightly, page.native()));
   else
@@ -114,28 +115,28 @@ static int run_morning(const MorningOptions& options) {
 }
 
 int morning_command(Args& args) {
-  MorningOptions options;
+  NightlyReportOptions options;
   const Args::Option night =
       args.add(
               "--night", options.runs,
               "Run directories, IDs of stored runs or ID patterns; default: the runs that began in the 24 hours before the newest run ended")
-          .takes(1, -1);
+          .value_count(1, -1);
   args.add(
           "--max-age", options.max_age,
           "Report that nothing ran if the newest run ended more than this many hours ago; raise it if runs are not daily")
-      .from(1, 10000)
+      .in_range(1, 10000)
       .shows_default()
       .excludes(night);
   args.add("--against", options.against_runs,
            "Compare each case with its previous N runs on the same flavour and topology")
-      .from(1, 1000)
+      .in_range(1, 1000)
       .shows_default();
-  add_history_option(args, options.results);
+  add_history_dir_option(args, options.results);
   args.add("--out", options.page, "HTML file to write; default: morning.html in the results directory");
-  const Args::Option mail =
-      args.flag("--mail", options.mail, "Print only one paragraph of plain text, for cron to send by mail");
-  args.flag("--json", options.json, "Print JSON").excludes(mail);
-  args.footer(
+  const Args::Option mail = args.add_flag("--mail", options.mail,
+                                          "Print only one paragraph of plain text, for cron to send by mail");
+  args.add_flag("--json", options.json, "Print JSON").excludes(mail);
+  args.set_help_footer(
       R"(Compares the latest nightly run with the history. Run directories need not be kept; the HTML report links
 to those that still exist. For runs made with `o2lab run --results DIR`, use `o2lab morning --results DIR`.
 
@@ -160,7 +161,7 @@ run that did not finish; 4 nothing ran, or nothing within the last day (--max-ag
   o2lab morning --night results/latest --against 50
   o2lab morning --night '20261122T*' --json | jq '.cases[] | select(.new)')");
   if (!args.parse()) return 0;
-  return run_morning(options);
+  return run_nightly_report_command(options);
 }
 
 }  // namespace o2lab

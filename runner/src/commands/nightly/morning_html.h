@@ -25,8 +25,8 @@ class RunFileLinks {
   bool exists(const std::string& run, const std::string& path) const;
 
  private:
-  fs::path page_dir_;
-  std::map<std::string, fs::path> dirs_;
+  fs::path html_file_dir_;
+  std::map<std::string, fs::path> run_dirs_by_id_;
 };
 
 /// Returns the nightly report as a single HTML file that works offline and follows the system's light or dark

@@ -29,13 +29,14 @@ NightlyReport report_with_everything() {
   history.add_verdicts("A.Fixed", "p", "k0")
       .add_verdicts("A.Fixed", "-FF", "k1")
       .add_verdicts("A.Fixed", "---p", "k2");
-  history.add_verdicts("A.Gone", "ppp-").add_result("A.Known", 3, 'F').expected = "known since long";
+  history.add_verdicts("A.Gone", "ppp-").add_result("A.Known", 3, 'F').expected_failure_reason =
+      "known since long";
   for (int run = 0; run < 4; ++run)
     for (int i = 0; i < 6; ++i) history.add_result("A.Slow", run, 'p', 10 + 0.1 * i + (run == 3 ? 3 : 0));
   StoredCase& splat = history.add_result("A.Splat", 3, 'F');
   splat.reason = "KERNEL: <script>alert(1)</script> & \"x\" \x01";
-  splat.failure = "KERNEL";
-  splat.reports = {{2, "warning", {"WARNING in <o2x>", {"a", "b"}}}};
+  splat.failure_class = "KERNEL";
+  splat.kernel_reports = {{2, "warning", {"WARNING in <o2x>", {"a", "b"}}}};
   return history.build_report();
 }
 

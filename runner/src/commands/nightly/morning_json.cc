@@ -17,7 +17,7 @@ ordered_json json_of(const CaseKey& key) {
 }
 
 ordered_json json_of(const FailureRate& rate) {
-  const Range range = wilson(rate.failed, rate.ran);
+  const Range range = wilson_score_interval(rate.failed, rate.ran);
   return {{"ran", rate.ran}, {"failed", rate.failed}, {"wilson_95", {range.low, range.high}}};
 }
 
@@ -25,27 +25,31 @@ ordered_json json_of(const NightlyCase& c) {
   ordered_json out = json_of(c.key);
   out["standing"] = name_of(c.status);
   out["new"] = c.is_new;
-  out["tonight"] = json_of(c.tonight);
-  out["before"] = json_of(c.before);
-  out["since"] = c.since ? ordered_json(c.runs[*c.since].id) : ordered_json();
-  out["probability_of_one_rate"] = c.change.first > 0 ? ordered_json(c.change.probability) : ordered_json();
-  out["why"] = c.why;
-  out["class"] = c.shown.failure;
-  out["reason"] = c.shown.reason;
-  out["run"] = c.shown.run;
-  out["folder"] = c.shown.folder;
+  out["tonight"] = json_of(c.latest_failure_rate);
+  out["before"] = json_of(c.earlier_failure_rate);
+  out["since"] = c.status_change_run_index
+                     ? ordered_json(c.run_failure_rates[*c.status_change_run_index].run_id)
+                     : ordered_json();
+  out["probability_of_one_rate"] = c.failure_rate_change.first_changed_run_index > 0
+                                       ? ordered_json(c.failure_rate_change.p_value)
+                                       : ordered_json();
+  out["why"] = c.explanation;
+  out["class"] = c.linked_result.failure_class;
+  out["reason"] = c.linked_result.reason;
+  out["run"] = c.linked_result.run_id;
+  out["folder"] = c.linked_result.case_dir;
   return out;
 }
 
 ordered_json json_of(const DurationChange& t) {
   ordered_json out = json_of(t.key);
-  out["interval"] = t.name;
+  out["interval"] = t.interval_name;
   out["new"] = t.is_new;
-  out["since"] = t.runs.at(t.since).id;
-  out["before"] = {{"n", t.before.size()}, {"median", median(t.before)}};
-  out["now"] = {{"n", t.now.size()}, {"median", median(t.now)}};
+  out["since"] = t.runs.at(t.first_changed_run_index).id;
+  out["before"] = {{"n", t.seconds_before.size()}, {"median", median(t.seconds_before)}};
+  out["now"] = {{"n", t.seconds_after.size()}, {"median", median(t.seconds_after)}};
   out["shift"] = t.shift.median;
-  out["interval_of_shift"] = {t.shift.interval.low, t.shift.interval.high};
+  out["interval_of_shift"] = {t.shift.confidence_interval.low, t.shift.confidence_interval.high};
   return out;
 }
 
@@ -54,18 +58,18 @@ ordered_json json_of(const NightlyKernelReport& r) {
           {"frames", r.fingerprint.frames},
           {"kind", r.kind},
           {"new", r.is_new},
-          {"count", r.count},
+          {"count", r.occurrence_count},
           {"cases", r.cases},
           {"nodes", r.nodes},
           {"runs", r.runs},
-          {"first_run", r.first_run},
-          {"folder", r.linked_folder}};
+          {"first_run", r.first_seen_run_id},
+          {"folder", r.linked_case_dir}};
 }
 
 ordered_json json_of(const MissingCase& m) {
   ordered_json out = json_of(m.key);
-  out["last_run"] = m.run;
-  if (!m.reason.empty()) out["skipped"] = m.reason;
+  out["last_run"] = m.last_run_id;
+  if (!m.skip_reason.empty()) out["skipped"] = m.skip_reason;
   return out;
 }
 
@@ -74,9 +78,9 @@ ordered_json json_of(const StoredRun& r) {
           {"dir", r.dir},
           {"started", r.started},
           {"host", r.host},
-          {"kernel", r.flavour + " " + r.version},
+          {"kernel", r.flavour + " " + r.kernel_version},
           {"kernel_hash", r.kernel_hash},
-          {"accel", r.accel},
+          {"accel", r.qemu_accelerator},
           {"topology", r.topology},
           {"passed", r.passed},
           {"failed", r.failed},
@@ -97,20 +101,20 @@ ordered_json nightly_report_json(const NightlyReport& nightly) {
   for (const NightlyCase& one : nightly.cases)
     if (one.status != CaseStatus::passes) cases.push_back(json_of(one));
   return {{"new", nightly.has_anything_new()},
-          {"runs", array_of(nightly.night)},
-          {"unfinished", nightly.unfinished},
+          {"runs", array_of(nightly.runs)},
+          {"unfinished", nightly.unfinished_run_ids},
           {"ran", nightly.cases.size()},
           {"cases", std::move(cases)},
           {"times",
-           {{"looked_at", nightly.times.looked_at},
-            {"too_few", nightly.times.too_few},
-            {"confidence_of_each", nightly.times.confidence},
-            {"overall", nightly.times.overall.text()},
-            {"slower", array_of(nightly.times.slower)},
-            {"faster", array_of(nightly.times.faster)}}},
-          {"reports", array_of(nightly.reports)},
-          {"missing", array_of(nightly.missing)},
-          {"flavours_not_run", array_of(nightly.not_run)}};
+           {{"looked_at", nightly.duration_changes.compared},
+            {"too_few", nightly.duration_changes.num_with_too_few_samples},
+            {"confidence_of_each", nightly.duration_changes.confidence_level_per_interval},
+            {"overall", nightly.duration_changes.overall.text()},
+            {"slower", array_of(nightly.duration_changes.slower)},
+            {"faster", array_of(nightly.duration_changes.faster)}}},
+          {"reports", array_of(nightly.kernel_reports)},
+          {"missing", array_of(nightly.missing_cases)},
+          {"flavours_not_run", array_of(nightly.missing_configurations)}};
 }
 
 }  // namespace o2lab

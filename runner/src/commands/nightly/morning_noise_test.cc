@@ -57,8 +57,8 @@ NightlyReport simulate_report(const Scenario& scenario, std::mt19937_64& random)
 /// false alarm.
 bool false_alarm(const NightlyReport& nightly) {
   for (const NightlyCase& c : nightly.cases)
-    if (c.is_new && c.before.failed > 0) return true;
-  return !nightly.times.slower.empty() || !nightly.times.faster.empty();
+    if (c.is_new && c.earlier_failure_rate.failed > 0) return true;
+  return !nightly.duration_changes.slower.empty() || !nightly.duration_changes.faster.empty();
 }
 
 int false_alarms(const Scenario& scenario, int nights, unsigned seed) {
@@ -110,8 +110,8 @@ TEST(NightlyReportNoise, FindsRealChanges) {
   constexpr int nights = 60;
   for (int night = 0; night < nights; ++night) {
     const NightlyReport nightly = simulate_report(scenario, random);
-    for (const DurationChange& time : nightly.times.slower)
-      slower += time.key.name == "Suite.Case0" && time.name == "death to down";
+    for (const DurationChange& time : nightly.duration_changes.slower)
+      slower += time.key.name == "Suite.Case0" && time.interval_name == "death to down";
     for (const NightlyCase& c : nightly.cases) {
       failing += c.key.name == "Suite.Case4" && c.status == CaseStatus::new_failure;
       flaky += c.key.name == "Suite.Case3" && c.status == CaseStatus::flaky;

@@ -26,8 +26,8 @@ TEST(NightlyReport, FirstFailureIsNew) {
   const NightlyCase c = classify("ppppppppppppppppppppF");
   EXPECT_EQ(c.status, CaseStatus::new_failure);
   EXPECT_TRUE(c.is_new);
-  EXPECT_EQ(c.runs.at(c.since.value()).id, "run20");
-  EXPECT_THAT(c.why,
+  EXPECT_EQ(c.run_failure_rates.at(c.status_change_run_index.value()).run_id, "run20");
+  EXPECT_THAT(c.explanation,
               HasSubstr("1 of 1 failed, none of 20 before; the probability of that by chance is 0.048"));
 }
 
@@ -40,7 +40,7 @@ TEST(NightlyReport, StillFailingSinceItsFirstRun) {
   const NightlyCase c = classify("ppppFFF");
   EXPECT_EQ(c.status, CaseStatus::still_failing);
   EXPECT_FALSE(c.is_new);
-  EXPECT_EQ(c.runs.at(c.since.value()).id, "run04");
+  EXPECT_EQ(c.run_failure_rates.at(c.status_change_run_index.value()).run_id, "run04");
 }
 
 TEST(NightlyReport, FlakyFailureIsNoRegression) {
@@ -49,7 +49,7 @@ TEST(NightlyReport, FlakyFailureIsNoRegression) {
     EXPECT_EQ(c.status, CaseStatus::flaky) << letters;
     EXPECT_FALSE(c.is_new) << letters;
   }
-  EXPECT_THAT(classify("ppFpppFpppFppppF").why, HasSubstr("4 of 16 failed, 25 % [10-49]"));
+  EXPECT_THAT(classify("ppFpppFpppFppppF").explanation, HasSubstr("4 of 16 failed, 25 % [10-49]"));
 }
 
 TEST(NightlyReport, FlakyCaseThatKeepsFailingIsARegression) {
@@ -58,8 +58,8 @@ TEST(NightlyReport, FlakyCaseThatKeepsFailingIsARegression) {
   const NightlyCase third = classify("ppppppppppFpppppppppFFF");
   EXPECT_EQ(third.status, CaseStatus::new_failure);
   EXPECT_TRUE(third.is_new);
-  EXPECT_EQ(third.runs.at(third.since.value()).id, "run20");
-  EXPECT_THAT(third.why, HasSubstr("fails more often: 3 of 3 since then, 1 of 20 before"));
+  EXPECT_EQ(third.run_failure_rates.at(third.status_change_run_index.value()).run_id, "run20");
+  EXPECT_THAT(third.explanation, HasSubstr("fails more often: 3 of 3 since then, 1 of 20 before"));
   const NightlyCase later = classify("ppppppppppFpppppppppFFFF");
   EXPECT_EQ(later.status, CaseStatus::still_failing);
   EXPECT_FALSE(later.is_new) << "the morning before had reported it";
@@ -77,7 +77,7 @@ TEST(NightlyReport, DistinguishesFixedFromFlaky) {
       .add_verdicts("A.B", "------p", "k2");
   const NightlyCase c = other.build_report().cases.at(0);
   EXPECT_EQ(c.status, CaseStatus::fixed);
-  EXPECT_EQ(c.runs.at(c.since.value()).id, "run06");
+  EXPECT_EQ(c.run_failure_rates.at(c.status_change_run_index.value()).run_id, "run06");
   EXPECT_FALSE(other.build_report().has_anything_new());
   EXPECT_EQ(classify("pppppppFp").status, CaseStatus::flaky) << "the same kernel failed and passed";
 }
@@ -92,7 +92,7 @@ TEST(NightlyReport, MixedResultsOnOneKernelAreFlaky) {
 
 TEST(NightlyReport, ExpectedFailureIsKnown) {
   NightlyHistory history;
-  history.add_verdicts("A.B", "ppp").add_result("A.B", 3, 'F').expected = "reason (link)";
+  history.add_verdicts("A.B", "ppp").add_result("A.B", 3, 'F').expected_failure_reason = "reason (link)";
   EXPECT_EQ(history.build_report().cases.at(0).status, CaseStatus::known_failure);
   EXPECT_FALSE(history.build_report().has_anything_new());
 }
@@ -100,7 +100,7 @@ TEST(NightlyReport, ExpectedFailureIsKnown) {
 TEST(NightlyReport, ErrorsOfAPassingCaseAreReportedOnce) {
   NightlyHistory history;
   history.add_verdicts("A.a", "ppp").add_verdicts("A.a", "--E");
-  EXPECT_EQ(history.build_report().cases.at(0).why, "1 of 2 results are errors");
+  EXPECT_EQ(history.build_report().cases.at(0).explanation, "1 of 2 results are errors");
   EXPECT_TRUE(history.build_report().has_anything_new());
   history.add_verdicts("A.a", "---p").add_verdicts("A.a", "---E");
   EXPECT_EQ(history.build_report().cases.at(0).status, CaseStatus::no_verdict);
@@ -112,7 +112,7 @@ TEST(NightlyReport, ErrorsOfACaseThatAlreadyFailedAreNew) {
   history.add_verdicts("A.a", "FFF");
   EXPECT_FALSE(history.build_report().has_anything_new());
   history.add_verdicts("A.a", "--E");
-  EXPECT_TRUE(history.build_report().cases.at(0).why.ends_with("; 1 of 2 results are errors"));
+  EXPECT_TRUE(history.build_report().cases.at(0).explanation.ends_with("; 1 of 2 results are errors"));
   EXPECT_TRUE(history.build_report().has_anything_new());
 }
 
@@ -130,10 +130,10 @@ TEST(NightlyReport, SeparatesFlavoursAndTopologies) {
   for (int run = 0; run < 4; ++run) history.add_result("A.B", run, 'F').topology = "kernel-defaults";
   const NightlyReport nightly = history.build_report();
   ASSERT_THAT(nightly.cases, SizeIs(3));
-  ASSERT_THAT(nightly.of(CaseStatus::new_failure), SizeIs(1));
-  EXPECT_EQ(nightly.of(CaseStatus::new_failure)[0]->key.flavour, "debug");
-  ASSERT_THAT(nightly.of(CaseStatus::still_failing), SizeIs(1));
-  EXPECT_EQ(nightly.of(CaseStatus::still_failing)[0]->key.topology, "kernel-defaults");
+  ASSERT_THAT(nightly.cases_with_status(CaseStatus::new_failure), SizeIs(1));
+  EXPECT_EQ(nightly.cases_with_status(CaseStatus::new_failure)[0]->key.flavour, "debug");
+  ASSERT_THAT(nightly.cases_with_status(CaseStatus::still_failing), SizeIs(1));
+  EXPECT_EQ(nightly.cases_with_status(CaseStatus::still_failing)[0]->key.topology, "kernel-defaults");
 }
 
 TEST(NightlyReport, CasesAndFlavoursThatDidNotRun) {
@@ -144,17 +144,17 @@ TEST(NightlyReport, CasesAndFlavoursThatDidNotRun) {
       .add_verdicts("A.New", "---p");
   history.add_result("A.B", 2, 'p').flavour = "kasan";
   const NightlyReport nightly = history.build_report();
-  ASSERT_THAT(nightly.missing, SizeIs(2));
-  EXPECT_EQ(nightly.missing[0].key.name, "A.Gone");
-  EXPECT_EQ(nightly.missing[0].run, "run02");
-  EXPECT_EQ(nightly.missing[1].key.name, "A.Skipped");
-  ASSERT_THAT(nightly.not_run, SizeIs(1));
-  EXPECT_EQ(nightly.not_run[0].key.flavour, "kasan");
+  ASSERT_THAT(nightly.missing_cases, SizeIs(2));
+  EXPECT_EQ(nightly.missing_cases[0].key.name, "A.Gone");
+  EXPECT_EQ(nightly.missing_cases[0].last_run_id, "run02");
+  EXPECT_EQ(nightly.missing_cases[1].key.name, "A.Skipped");
+  ASSERT_THAT(nightly.missing_configurations, SizeIs(1));
+  EXPECT_EQ(nightly.missing_configurations[0].key.flavour, "kasan");
   EXPECT_THAT(NightlyHistory()
                   .add_verdicts("A.B", "pp--------p")
                   .add_verdicts("A.Old", "p----------")
                   .build_report()
-                  .missing,
+                  .missing_cases,
               IsEmpty())
       << "more than a week ago";
 }
@@ -162,18 +162,18 @@ TEST(NightlyReport, CasesAndFlavoursThatDidNotRun) {
 TEST(NightlyReport, CountsRepeatedReportsOnce) {
   const ReportFingerprint splat{"WARNING in o2x", {"a", "b", "c"}}, other{"WARNING in o2y", {}};
   NightlyHistory history;
-  history.add_verdicts("A.C", "F").add_result("A.B", 0, 'F').reports = {
+  history.add_verdicts("A.C", "F").add_result("A.B", 0, 'F').kernel_reports = {
       {1, "warning", {"WARNING in o2x", {"a"}}}, {2, "warning", splat}, {2, "warning", other}};
-  history.add_result("A.D", 0, 'F').reports = {{1, "warning", splat}};
+  history.add_result("A.D", 0, 'F').kernel_reports = {{1, "warning", splat}};
   const NightlyReport nightly = history.build_report({{{"WARNING in o2y", {"z"}}, "run-old", "2026-10-01T"}});
-  ASSERT_THAT(nightly.reports, SizeIs(2));
-  EXPECT_EQ(nightly.reports[0].fingerprint, splat) << "the new one first, with the longest trace";
-  EXPECT_TRUE(nightly.reports[0].is_new);
-  EXPECT_EQ(nightly.reports[0].count, 3U);
-  EXPECT_THAT(nightly.reports[0].cases, ElementsAre("A.B", "A.D"));
-  EXPECT_THAT(nightly.reports[0].nodes, ElementsAre("node1", "node2"));
-  EXPECT_FALSE(nightly.reports[1].is_new);
-  EXPECT_EQ(nightly.reports[1].first_run, "run-old");
+  ASSERT_THAT(nightly.kernel_reports, SizeIs(2));
+  EXPECT_EQ(nightly.kernel_reports[0].fingerprint, splat) << "the new one first, with the longest trace";
+  EXPECT_TRUE(nightly.kernel_reports[0].is_new);
+  EXPECT_EQ(nightly.kernel_reports[0].occurrence_count, 3U);
+  EXPECT_THAT(nightly.kernel_reports[0].cases, ElementsAre("A.B", "A.D"));
+  EXPECT_THAT(nightly.kernel_reports[0].nodes, ElementsAre("node1", "node2"));
+  EXPECT_FALSE(nightly.kernel_reports[1].is_new);
+  EXPECT_EQ(nightly.kernel_reports[1].first_seen_run_id, "run-old");
 }
 
 TEST(NightlyReport, FindsSlowdownInOneNightWithRepetitions) {
@@ -186,16 +186,16 @@ TEST(NightlyReport, FindsSlowdownInOneNightWithRepetitions) {
       history.add_result("A.Same", run, 'p', 10 + 0.1 * i + (run % 2) * 0.2);
     }
   const NightlyReport nightly = history.build_report();
-  ASSERT_THAT(nightly.times.slower, SizeIs(2));
-  const DurationChange& time = nightly.times.slower[0];
-  EXPECT_EQ(time.name, "node2: cut to reset");
-  EXPECT_EQ(time.runs.at(time.since).id, "run03");
+  ASSERT_THAT(nightly.duration_changes.slower, SizeIs(2));
+  const DurationChange& time = nightly.duration_changes.slower[0];
+  EXPECT_EQ(time.interval_name, "node2: cut to reset");
+  EXPECT_EQ(time.runs.at(time.first_changed_run_index).id, "run03");
   EXPECT_NEAR(time.shift.median, 1.5, 0.01);
-  EXPECT_GT(time.shift.interval.low, 1.2);
+  EXPECT_GT(time.shift.confidence_interval.low, 1.2);
   EXPECT_TRUE(time.is_new);
   EXPECT_TRUE(nightly.has_anything_new());
-  EXPECT_THAT(nightly.times.faster, IsEmpty());
-  EXPECT_EQ(nightly.times.looked_at, 3U);
+  EXPECT_THAT(nightly.duration_changes.faster, IsEmpty());
+  EXPECT_EQ(nightly.duration_changes.compared, 3U);
 }
 
 TEST(NightlyReport, FindsSlowdownOverSeveralNights) {
@@ -205,11 +205,12 @@ TEST(NightlyReport, FindsSlowdownOverSeveralNights) {
   int third = 0, nights_until_new = 0;
   for (int night = 1; night <= 6; ++night) {
     seconds.push_back(13 + 0.1 * night);
-    const DurationChanges times = NightlyHistory().add_durations("A.B", seconds).build_report().times;
+    const DurationChanges times =
+        NightlyHistory().add_durations("A.B", seconds).build_report().duration_changes;
     third += times.slower.empty() ? 0 : 1;
     if (!times.slower.empty() && times.slower[0].is_new && nights_until_new == 0) {
       nights_until_new = night;
-      EXPECT_EQ(times.slower[0].runs.at(times.slower[0].since).id, "run20")
+      EXPECT_EQ(times.slower[0].runs.at(times.slower[0].first_changed_run_index).id, "run20")
           << "it dates back to the first slow night";
     }
   }
@@ -226,9 +227,9 @@ TEST(NightlyReport, IgnoresSmallAndGeneralSlowdowns) {
         host.add_result(fmt::format("A.B{}", name), run, 'p',
                         (10 + 0.01 * i) * (run == 3 ? 1.5 : 1) * (name == 7 && run == 3 ? 1.5 : 1));
     }
-  EXPECT_THAT(little.build_report().times.slower, IsEmpty()) << "9 % is less than the minimum";
-  const DurationChanges times = host.build_report().times;
-  EXPECT_TRUE(times.overall.shift.differs());
+  EXPECT_THAT(little.build_report().duration_changes.slower, IsEmpty()) << "9 % is less than the minimum";
+  const DurationChanges times = host.build_report().duration_changes;
+  EXPECT_TRUE(times.overall.shift.is_significant());
   ASSERT_THAT(times.slower, SizeIs(1)) << "only this case was slower than the host explains";
   EXPECT_EQ(times.slower[0].key.name, "A.B7");
 }
@@ -244,23 +245,23 @@ TEST(NightlyReport, IgnoresABusyHostWithFewCases) {
         const auto [usual, busy] = usual_and_busy[name];
         history.add_result(fmt::format("A.B{}", name), run, 'p', (run == 3 ? busy : usual) * (1 + 0.01 * i));
       }
-  EXPECT_THAT(history.build_report().times.slower, IsEmpty());
+  EXPECT_THAT(history.build_report().duration_changes.slower, IsEmpty());
   for (int i = 0; i < 5; ++i) history.add_result("A.Worse", 3, 'p', 60 + i);
   for (int run = 0; run < 3; ++run)
     for (int i = 0; i < 5; ++i) history.add_result("A.Worse", run, 'p', 8 + 0.1 * i);
-  ASSERT_THAT(history.build_report().times.slower, SizeIs(1));
-  EXPECT_EQ(history.build_report().times.slower[0].key.name, "A.Worse");
+  ASSERT_THAT(history.build_report().duration_changes.slower, SizeIs(1));
+  EXPECT_EQ(history.build_report().duration_changes.slower[0].key.name, "A.Worse");
 }
 
 TEST(NightlyReport, ComparesOnlyPassedRunsOnTheSameAccelerator) {
   NightlyHistory history;
   for (int run = 0; run < 4; ++run)
     for (int i = 0; i < 6; ++i) {
-      history.add_result("A.Kvm", run, 'p', run == 3 ? 20 : 10).accel = run == 3 ? "kvm" : "tcg";
+      history.add_result("A.Kvm", run, 'p', run == 3 ? 20 : 10).qemu_accelerator = run == 3 ? "kvm" : "tcg";
       history.add_result("A.Failed", run, run == 3 && i < 5 ? 'F' : 'p',
                          run == 3 && i < 5 ? 60 : 10 + 0.1 * i);
     }
-  EXPECT_THAT(history.build_report().times.slower, IsEmpty());
+  EXPECT_THAT(history.build_report().duration_changes.slower, IsEmpty());
 }
 
 std::vector<std::string> latest_runs_at(Duration now, Duration max_age = 24h) {

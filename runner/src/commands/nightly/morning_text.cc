@@ -15,7 +15,7 @@ namespace o2lab {
 namespace {
 
 template <class T>
-std::vector<const T*> new_items(const std::vector<T>& all) {
+std::vector<const T*> items_marked_new(const std::vector<T>& all) {
   std::vector<const T*> out;
   for (const T& one : all)
     if (one.is_new) out.push_back(&one);
@@ -23,7 +23,7 @@ std::vector<const T*> new_items(const std::vector<T>& all) {
 }
 
 std::vector<const NightlyCase*> cases_without_verdict(const NightlyReport& nightly) {
-  std::vector<const NightlyCase*> out = new_items(nightly.cases);
+  std::vector<const NightlyCase*> out = items_marked_new(nightly.cases);
   std::erase_if(out, [](const NightlyCase* one) { return one->status == CaseStatus::new_failure; });
   return out;
 }
@@ -47,14 +47,16 @@ std::vector<std::string> names_of(const std::vector<const NightlyCase*>& nightly
   return out;
 }
 
-void add_lines(std::string& out, const char* title, const std::vector<const NightlyCase*>& nightly_cases) {
+void append_case_lines(std::string& out, const char* title,
+                       const std::vector<const NightlyCase*>& nightly_cases) {
   for (const NightlyCase* one : nightly_cases) {
     out += fmt::format("{:<14}{}", title, label_of(one->key));
-    if (!one->why.empty()) out += ": " + one->why;
-    if (one->since) out += fmt::format(" (since {})", one->runs[*one->since].id);
+    if (!one->explanation.empty()) out += ": " + one->explanation;
+    if (one->status_change_run_index)
+      out += fmt::format(" (since {})", one->run_failure_rates[*one->status_change_run_index].run_id);
     out += "\n";
     if (one->status == CaseStatus::new_failure || one->status == CaseStatus::no_verdict)
-      out += fmt::format("{:<14}{}\n", "", one_line(one->shown.reason, 160));
+      out += fmt::format("{:<14}{}\n", "", to_truncated_line(one->linked_result.reason, 160));
   }
 }
 
@@ -62,79 +64,81 @@ void add_lines(std::string& out, const char* title, const std::vector<const Nigh
 
 std::string text_of(const DurationChange& change) {
   const bool slower = change.shift.median > 0;
-  const Range& range = change.shift.interval;
-  return fmt::format("{}: {} by {:.2f} s ({:.2f} to {:.2f} s), at least {:.2f} s", change.name,
-                     slower ? "slower" : "faster", std::abs(change.shift.median), median(change.before),
-                     median(change.now), slower ? range.low : -range.high);
+  const Range& range = change.shift.confidence_interval;
+  return fmt::format("{}: {} by {:.2f} s ({:.2f} to {:.2f} s), at least {:.2f} s", change.interval_name,
+                     slower ? "slower" : "faster", std::abs(change.shift.median),
+                     median(change.seconds_before), median(change.seconds_after),
+                     slower ? range.low : -range.high);
 }
 
 std::string occurrences_text(const NightlyKernelReport& report) {
-  return fmt::format("{} on {}, in {}", report.count, fmt::join(report.nodes, ", "),
+  return fmt::format("{} on {}, in {}", report.occurrence_count, fmt::join(report.nodes, ", "),
                      abbreviated_list(report.cases));
 }
 
 std::string nightly_report_headline(const NightlyReport& nightly) {
-  if (nightly.night.empty()) return "Nothing ran";
+  if (nightly.runs.empty()) return "Nothing ran";
   std::vector<std::string> parts;
   const auto add = [&](size_t n, const char* one, const char* plural) {
     if (n > 0) parts.push_back(count_with_noun(n, one, plural));
   };
-  add(nightly.unfinished.size(), "run did not finish", "runs did not finish");
-  add(nightly.of(CaseStatus::new_failure).size(), "new failure", "new failures");
+  add(nightly.unfinished_run_ids.size(), "run did not finish", "runs did not finish");
+  add(nightly.cases_with_status(CaseStatus::new_failure).size(), "new failure", "new failures");
   add(cases_without_verdict(nightly).size(), "case lost its verdict", "cases lost their verdict");
-  add(new_items(nightly.times.slower).size(), "slowdown", "slowdowns");
-  add(new_items(nightly.reports).size(), "new kernel report", "new kernel reports");
+  add(items_marked_new(nightly.duration_changes.slower).size(), "slowdown", "slowdowns");
+  add(items_marked_new(nightly.kernel_reports).size(), "new kernel report", "new kernel reports");
   return parts.empty() ? "Nothing new" : fmt::format("{}", fmt::join(parts, ", "));
 }
 
 std::string nightly_report_text(const NightlyReport& nightly) {
   std::string out;
-  for (const std::string& id : nightly.unfinished) out += fmt::format("{:<14}{}\n", "unfinished", id);
-  add_lines(out, "new failure", nightly.of(CaseStatus::new_failure));
-  add_lines(out, "no verdict", nightly.of(CaseStatus::no_verdict));
-  for (const auto* times : {&nightly.times.slower, &nightly.times.faster})
+  for (const std::string& id : nightly.unfinished_run_ids) out += fmt::format("{:<14}{}\n", "unfinished", id);
+  append_case_lines(out, "new failure", nightly.cases_with_status(CaseStatus::new_failure));
+  append_case_lines(out, "no verdict", nightly.cases_with_status(CaseStatus::no_verdict));
+  for (const auto* times : {&nightly.duration_changes.slower, &nightly.duration_changes.faster})
     for (const DurationChange& time : *times)
       out += fmt::format("{:<14}{}, {}{}\n", time.shift.median > 0 ? "slower" : "faster", label_of(time.key),
                          text_of(time), time.is_new ? "" : " (reported before)");
-  for (const NightlyKernelReport& report : nightly.reports)
+  for (const NightlyKernelReport& report : nightly.kernel_reports)
     out += fmt::format("{:<14}{}: {}{}\n", report.is_new ? "new report" : "known report",
                        report.fingerprint.title, occurrences_text(report),
-                       report.is_new ? "" : " (since " + report.first_run + ")");
-  add_lines(out, "still failing", nightly.of(CaseStatus::still_failing));
-  add_lines(out, "known failure", nightly.of(CaseStatus::known_failure));
-  add_lines(out, "fixed", nightly.of(CaseStatus::fixed));
-  add_lines(out, "flaky", nightly.of(CaseStatus::flaky));
-  for (const MissingCase& one : nightly.not_run)
-    out += fmt::format("{:<14}nothing on {} (last {})\n", "did not run", label_of(one.key), one.run);
+                       report.is_new ? "" : " (since " + report.first_seen_run_id + ")");
+  append_case_lines(out, "still failing", nightly.cases_with_status(CaseStatus::still_failing));
+  append_case_lines(out, "known failure", nightly.cases_with_status(CaseStatus::known_failure));
+  append_case_lines(out, "fixed", nightly.cases_with_status(CaseStatus::fixed));
+  append_case_lines(out, "flaky", nightly.cases_with_status(CaseStatus::flaky));
+  for (const MissingCase& one : nightly.missing_configurations)
+    out += fmt::format("{:<14}nothing on {} (last {})\n", "did not run", label_of(one.key), one.last_run_id);
   constexpr size_t shown = 10;
-  for (size_t i = 0; i < std::min(shown, nightly.missing.size()); ++i)
-    out += fmt::format("{:<14}{} (last {})\n", "did not run", label_of(nightly.missing[i].key),
-                       nightly.missing[i].run);
-  if (nightly.missing.size() > shown)
-    out += fmt::format("{:<14}and {} more\n", "", nightly.missing.size() - shown);
-  return valid_utf8(out);
+  for (size_t i = 0; i < std::min(shown, nightly.missing_cases.size()); ++i)
+    out += fmt::format("{:<14}{} (last {})\n", "did not run", label_of(nightly.missing_cases[i].key),
+                       nightly.missing_cases[i].last_run_id);
+  if (nightly.missing_cases.size() > shown)
+    out += fmt::format("{:<14}and {} more\n", "", nightly.missing_cases.size() - shown);
+  return to_valid_utf8(out);
 }
 
 std::string nightly_report_mail(const NightlyReport& nightly, const std::string& page) {
   std::string out = nightly_report_headline(nightly);
   std::vector<std::string> details;
-  if (!nightly.unfinished.empty()) details.push_back("unfinished: " + abbreviated_list(nightly.unfinished));
-  if (const auto failures = nightly.of(CaseStatus::new_failure); !failures.empty())
+  if (!nightly.unfinished_run_ids.empty())
+    details.push_back("unfinished: " + abbreviated_list(nightly.unfinished_run_ids));
+  if (const auto failures = nightly.cases_with_status(CaseStatus::new_failure); !failures.empty())
     details.push_back("failing: " + abbreviated_list(names_of(failures)));
   if (const auto without = cases_without_verdict(nightly); !without.empty())
     details.push_back("without a verdict: " + abbreviated_list(names_of(without)));
   std::vector<std::string> slower, reports;
-  for (const DurationChange* time : new_items(nightly.times.slower))
+  for (const DurationChange* time : items_marked_new(nightly.duration_changes.slower))
     slower.push_back(label_of(time->key) + ", " + text_of(*time));
   if (!slower.empty()) details.push_back("slower: " + abbreviated_list(slower));
-  for (const NightlyKernelReport* report : new_items(nightly.reports))
-    reports.push_back(fmt::format("{} ({} times)", report->fingerprint.title, report->count));
+  for (const NightlyKernelReport* report : items_marked_new(nightly.kernel_reports))
+    reports.push_back(fmt::format("{} ({} times)", report->fingerprint.title, report->occurrence_count));
   if (!reports.empty()) details.push_back("reports: " + abbreviated_list(reports));
   if (!details.empty()) out += fmt::format(" ({})", fmt::join(details, "; "));
 
   int64_t passed = 0, failed = 0, skipped = 0;
   std::vector<std::string> flavours;
-  for (const StoredRun& run : nightly.night) {
+  for (const StoredRun& run : nightly.runs) {
     passed += run.passed;
     failed += run.failed;
     skipped += run.skipped;
@@ -142,19 +146,19 @@ std::string nightly_report_mail(const NightlyReport& nightly, const std::string&
       flavours.push_back(run.flavour);
   }
   out += fmt::format(". {} passed, {} failed, {} skipped in {} on {}", passed, failed, skipped,
-                     count_with_noun(nightly.night.size(), "run", "runs"), fmt::join(flavours, ", "));
+                     count_with_noun(nightly.runs.size(), "run", "runs"), fmt::join(flavours, ", "));
   std::vector<std::string> more;
   const auto add = [&](size_t n, const char* what) {
     if (n > 0) more.push_back(fmt::format("{} {}", n, what));
   };
-  add(nightly.of(CaseStatus::still_failing).size(), "still failing");
-  add(nightly.of(CaseStatus::known_failure).size(), "failing as expected");
-  add(nightly.of(CaseStatus::fixed).size(), "fixed");
-  add(nightly.of(CaseStatus::flaky).size(), "flaky");
-  add(nightly.missing.size(), "did not run");
+  add(nightly.cases_with_status(CaseStatus::still_failing).size(), "still failing");
+  add(nightly.cases_with_status(CaseStatus::known_failure).size(), "failing as expected");
+  add(nightly.cases_with_status(CaseStatus::fixed).size(), "fixed");
+  add(nightly.cases_with_status(CaseStatus::flaky).size(), "flaky");
+  add(nightly.missing_cases.size(), "did not run");
   if (!more.empty()) out += fmt::format("; {}", fmt::join(more, ", "));
-  for (const MissingCase& one : nightly.not_run) out += ", nothing on " + label_of(one.key);
-  return wrap_words(one_line(out, 4000) + ". Page: " + page, 78);
+  for (const MissingCase& one : nightly.missing_configurations) out += ", nothing on " + label_of(one.key);
+  return wrap_words(to_truncated_line(out, 4000) + ". Page: " + page, 78);
 }
 
 std::string wrap_words(const std::string& text, size_t columns) {

@@ -13,41 +13,43 @@
 namespace o2lab {
 namespace {
 
-constexpr double min_relative_change = 0.1;   // smallest change to report, relative to the median before
-constexpr double min_change_seconds = 0.1;    // smallest change to report, in seconds
-constexpr size_t min_tolerated_outliers = 3;  // outliers that the comparison should tolerate on each side
-constexpr size_t few_runs = 3;                // with fewer runs, a slow host may explain the change
+constexpr double kMinReportedRelativeChange =
+    0.1;                                           // smallest change to report, relative to the median before
+constexpr double kMinReportedChangeSeconds = 0.1;  // smallest change to report, in seconds
+constexpr size_t kMinToleratedOutliersPerSide =
+    3;  // outliers that the comparison should tolerate on each side
+constexpr size_t kMinRunsToTrustMedianHostSpeed = 3;  // with fewer runs, a slow host may explain the change
 
 using Runs = std::vector<DurationChange::Run>;
 /// Identifies one measured duration: the case, the QEMU accelerator and the name of the interval. The
 /// accelerator is included because QEMU is many times slower without KVM.
-using TimeKey = std::tuple<CaseKey, std::string, std::string>;
+using DurationKey = std::tuple<CaseKey, std::string, std::string>;
 
-struct TimeSeries {
+struct DurationSeries {
   Runs runs;
   size_t first_tonight = 0;
   const StoredCase* last = nullptr;
 };
-using AllTimes = std::map<TimeKey, TimeSeries>;
+using DurationSeriesMap = std::map<DurationKey, DurationSeries>;
 
-void add_measurements(AllTimes& all_series, const StoredCase& result, bool tonight) {
+void add_measurements(DurationSeriesMap& all_series, const StoredCase& result, bool tonight) {
   if (result.verdict != "pass") return;
   const auto record = [&](const std::string& name, Duration took) {
-    const TimeKey key{key_of(result), result.accel, name};
+    const DurationKey key{key_of(result), result.qemu_accelerator, name};
     if (tonight && all_series.count(key) == 0) return;
-    TimeSeries& series = all_series[key];
-    if (series.runs.empty() || series.runs.back().id != result.run)
-      series.runs.push_back({result.run, result.started, {}});
+    DurationSeries& series = all_series[key];
+    if (series.runs.empty() || series.runs.back().id != result.run_id)
+      series.runs.push_back({result.run_id, result.run_start_time, {}});
     series.runs.back().seconds.push_back(to_seconds(took));
     if (!tonight) series.first_tonight = series.runs.size();
     series.last = &result;
   };
-  record(kWholeCase, result.duration);
+  record(kWholeCaseIntervalName, result.duration);
   for (const Interval& i : result.intervals)
     if (i.measured) record(i.name, *i.measured);
 }
 
-std::vector<double> measurements_in(const Runs& runs, size_t from, size_t to) {
+std::vector<double> seconds_measured_in_runs(const Runs& runs, size_t from, size_t to) {
   std::vector<double> out;
   for (size_t i = from; i < to; ++i) out.insert(out.end(), runs[i].seconds.begin(), runs[i].seconds.end());
   return out;
@@ -57,27 +59,28 @@ std::vector<double> measurements_in(const Runs& runs, size_t from, size_t to) {
 /// group. The later group normally is the latest nightly run, which starts at `first_tonight`. Earlier runs
 /// are added to the group if it has too few measurements. Only the number of measurements decides, so that
 /// the measured values cannot bias the split. Returns runs.size() if no split has enough measurements.
-size_t first_compared_run(const Runs& runs, size_t first_tonight, double confidence) {
+size_t choose_baseline_end_index(const Runs& runs, size_t first_tonight, double confidence) {
   size_t best = runs.size(), max_outliers = 0;
   for (size_t first = first_tonight; first > 0; --first) {
-    const size_t outliers = tolerated_outliers(measurements_in(runs, 0, first).size(),
-                                               measurements_in(runs, first, runs.size()).size(), confidence);
+    const size_t outliers =
+        tolerated_outliers(seconds_measured_in_runs(runs, 0, first).size(),
+                           seconds_measured_in_runs(runs, first, runs.size()).size(), confidence);
     if (outliers > max_outliers) {
       max_outliers = outliers;
       best = first;
     }
-    if (max_outliers >= min_tolerated_outliers || (max_outliers > 0 && best == first_tonight)) break;
+    if (max_outliers >= kMinToleratedOutliersPerSide || (max_outliers > 0 && best == first_tonight)) break;
   }
   return best;
 }
 
 /// Returns ln(later median / earlier median) of the total duration of each case. The earlier median covers
 /// the runs that started before `from`, the later median those that started between `from` and `until`.
-std::map<CaseKey, double> changes_of_cases(const AllTimes& all, const std::string& accel,
-                                           const std::string& from, const std::string& until) {
+std::map<CaseKey, double> log_duration_ratio_by_case(const DurationSeriesMap& all, const std::string& accel,
+                                                     const std::string& from, const std::string& until) {
   std::map<CaseKey, double> out;
   for (const auto& [key, series] : all) {
-    if (std::get<2>(key) != kWholeCase || std::get<1>(key) != accel) continue;
+    if (std::get<2>(key) != kWholeCaseIntervalName || std::get<1>(key) != accel) continue;
     std::vector<double> before, now;
     for (const DurationChange::Run& run : series.runs) {
       if (run.started > until) continue;
@@ -96,13 +99,14 @@ std::map<CaseKey, double> changes_of_cases(const AllTimes& all, const std::strin
 /// kMinRunsToTrustMedianHostSpeed runs, the estimate is their most extreme ratio apart from outliers, because
 /// a busy host does not slow down all cases evenly. The result is at least 1 if `slower` is set, otherwise at
 /// most 1.
-double host_factor(const std::vector<double>& other_log_ratios, size_t run_count, bool slower) {
+double estimate_host_slowdown_factor(const std::vector<double>& other_log_ratios, size_t run_count,
+                                     bool slower) {
   if (other_log_ratios.empty()) return 1;
   double out = median(other_log_ratios);
-  if (run_count < few_runs && other_log_ratios.size() < 6) {
+  if (run_count < kMinRunsToTrustMedianHostSpeed && other_log_ratios.size() < 6) {
     out = slower ? *std::max_element(other_log_ratios.begin(), other_log_ratios.end())
                  : *std::min_element(other_log_ratios.begin(), other_log_ratios.end());
-  } else if (run_count < few_runs) {
+  } else if (run_count < kMinRunsToTrustMedianHostSpeed) {
     std::vector<double> deviations;
     for (const double one : other_log_ratios) deviations.push_back(std::abs(one - out));
     const double spread =
@@ -114,25 +118,25 @@ double host_factor(const std::vector<double>& other_log_ratios, size_t run_count
 
 /// Caches the results of estimate_host_slowdown_factor(). On a busy host the factor is needed for every case,
 /// and each calculation reads the durations of all cases.
-class HostFactors {
+class HostSlowdownCache {
  public:
-  explicit HostFactors(const AllTimes& all) : all_(all) {}
+  explicit HostSlowdownCache(const DurationSeriesMap& all) : all_(all) {}
 
-  double factor_for(const TimeKey& key, const std::string& from, const std::string& until, size_t runs,
+  double factor_for(const DurationKey& key, const std::string& from, const std::string& until, size_t runs,
                     bool slower) {
     const std::string& accel = std::get<1>(key);
     const auto [at, is_new] = periods_.try_emplace({accel, from, until});
     Period& period = at->second;
-    if (is_new) period.changes = changes_of_cases(all_, accel, from, until);
+    if (is_new) period.changes = log_duration_ratio_by_case(all_, accel, from, until);
     // The factor for a case normally excludes that case's own change. With many cases, one case hardly
     // affects the median, so all cases share one cached factor.
     const bool shared = period.changes.size() > kManyCases;
-    const std::pair<bool, bool> kind{runs < few_runs, slower};
+    const std::pair<bool, bool> kind{runs < kMinRunsToTrustMedianHostSpeed, slower};
     if (shared && period.factors.contains(kind)) return period.factors[kind];
     std::vector<double> others;
     for (const auto& [other, change] : period.changes)
       if (shared || other != std::get<0>(key)) others.push_back(change);
-    return period.factors[kind] = host_factor(others, runs, slower);
+    return period.factors[kind] = estimate_host_slowdown_factor(others, runs, slower);
   }
 
  private:
@@ -141,97 +145,105 @@ class HostFactors {
     std::map<CaseKey, double> changes;
     std::map<std::pair<bool, bool>, double> factors;
   };
-  const AllTimes& all_;
+  const DurationSeriesMap& all_;
   std::map<std::tuple<std::string, std::string, std::string>, Period> periods_;
 };
 
-struct RunComparison {
+struct BaselineComparison {
   size_t first;
   std::vector<double> before, now;
-  Shift shift;
+  LocationShift shift;
   bool changed = false;
 };
 
-bool is_relevant(const Shift& shift, const std::vector<double>& before) {
-  return shift.differs() &&
-         std::abs(shift.median) >= std::max(min_change_seconds, min_relative_change * median(before));
+bool is_significant_and_large_shift(const LocationShift& shift, const std::vector<double>& before) {
+  return shift.is_significant() &&
+         std::abs(shift.median) >=
+             std::max(kMinReportedChangeSeconds, kMinReportedRelativeChange * median(before));
 }
 
 /// Tests whether a duration differs between the baseline runs and the later runs, after correcting for host
 /// load. choose_baseline_end_index() splits the runs. Returns nullopt if there are too few measurements.
-std::optional<RunComparison> compare_runs(HostFactors& host_slowdowns, const TimeKey& key, const Runs& runs,
-                                          size_t first_tonight, double confidence) {
-  const size_t first = first_compared_run(runs, first_tonight, confidence);
+std::optional<BaselineComparison> compare_durations_with_baseline(HostSlowdownCache& host_slowdowns,
+                                                                  const DurationKey& key, const Runs& runs,
+                                                                  size_t first_tonight, double confidence) {
+  const size_t first = choose_baseline_end_index(runs, first_tonight, confidence);
   if (first == runs.size()) return std::nullopt;
-  RunComparison out{first, measurements_in(runs, 0, first), measurements_in(runs, first, runs.size()), {}};
-  out.shift = shift_of(out.before, out.now, confidence);
-  if (!is_relevant(out.shift, out.before)) return out;
+  BaselineComparison out{first,
+                         seconds_measured_in_runs(runs, 0, first),
+                         seconds_measured_in_runs(runs, first, runs.size()),
+                         {}};
+  out.shift = estimate_location_shift(out.before, out.now, confidence);
+  if (!is_significant_and_large_shift(out.shift, out.before)) return out;
   const bool slower = out.shift.median > 0;
   const double host =
       host_slowdowns.factor_for(key, runs[first].started, runs.back().started, runs.size() - first, slower);
   std::vector<double> without_host = out.now;
   for (double& seconds : without_host) seconds /= host;
-  const Shift adjusted = shift_of(out.before, without_host, confidence);
-  out.changed = is_relevant(adjusted, out.before) && (adjusted.median > 0) == slower;
+  const LocationShift adjusted = estimate_location_shift(out.before, without_host, confidence);
+  out.changed = is_significant_and_large_shift(adjusted, out.before) && (adjusted.median > 0) == slower;
   return out;
 }
 
 /// Returns whether the duration had already changed in the same direction before the latest nightly run, so
 /// that the previous nightly report showed the change.
-bool was_reported_before(HostFactors& host_slowdowns, const TimeKey& key, const TimeSeries& series,
-                         double confidence, bool slower) {
+bool was_reported_before(HostSlowdownCache& host_slowdowns, const DurationKey& key,
+                         const DurationSeries& series, double confidence, bool slower) {
   if (series.first_tonight < 2) return false;
   const Runs runs(series.runs.begin(),
                   series.runs.begin() + static_cast<std::ptrdiff_t>(series.first_tonight));
-  const std::optional<RunComparison> comparison =
-      compare_runs(host_slowdowns, key, runs, runs.size() - 1, confidence);
+  const std::optional<BaselineComparison> comparison =
+      compare_durations_with_baseline(host_slowdowns, key, runs, runs.size() - 1, confidence);
   return comparison && comparison->changed && (comparison->shift.median > 0) == slower;
 }
 
 /// Returns the typical relative change of the cases' total durations from the earlier runs to the latest
 /// nightly run.
-OverallChange overall_change(const AllTimes& all) {
+OverallDurationChange overall_duration_change(const DurationSeriesMap& all) {
   std::vector<double> ratios;
   for (const auto& [key, series] : all) {
-    if (std::get<2>(key) != kWholeCase) continue;
-    const double before = median(measurements_in(series.runs, 0, series.first_tonight));
-    const double now = median(measurements_in(series.runs, series.first_tonight, series.runs.size()));
+    if (std::get<2>(key) != kWholeCaseIntervalName) continue;
+    const double before = median(seconds_measured_in_runs(series.runs, 0, series.first_tonight));
+    const double now =
+        median(seconds_measured_in_runs(series.runs, series.first_tonight, series.runs.size()));
     if (before > 0 && now > 0) ratios.push_back(std::log(now / before));
   }
-  return {kWholeCase, ratios.size(), shift_of_pairs(ratios)};
+  return {kWholeCaseIntervalName, ratios.size(), estimate_paired_location_shift(ratios)};
 }
 
 }  // namespace
 
 DurationChanges find_duration_changes(const std::vector<StoredCase>& tonight,
                                       const std::vector<StoredCase>& earlier) {
-  AllTimes all;
+  DurationSeriesMap all;
   for (const StoredCase& one : earlier) add_measurements(all, one, false);
   for (const StoredCase& one : tonight) add_measurements(all, one, true);
   std::erase_if(all, [](const auto& one) { return one.second.first_tonight == one.second.runs.size(); });
 
   DurationChanges out;
-  out.looked_at = all.size();
-  out.confidence = 1 - (1 - kNightlyConfidence) / static_cast<double>(std::max<size_t>(all.size(), 1));
-  out.overall = overall_change(all);
-  HostFactors host_slowdowns(all);
+  out.compared = all.size();
+  out.confidence_level_per_interval =
+      1 - (1 - kNightlyConfidence) / static_cast<double>(std::max<size_t>(all.size(), 1));
+  out.overall = overall_duration_change(all);
+  HostSlowdownCache host_slowdowns(all);
   for (const auto& [key, series] : all) {
-    std::optional<RunComparison> comparison =
-        compare_runs(host_slowdowns, key, series.runs, series.first_tonight, out.confidence);
-    if (!comparison) ++out.too_few;
+    std::optional<BaselineComparison> comparison = compare_durations_with_baseline(
+        host_slowdowns, key, series.runs, series.first_tonight, out.confidence_level_per_interval);
+    if (!comparison) ++out.num_with_too_few_samples;
     if (!comparison || !comparison->changed) continue;
     const bool slower = comparison->shift.median > 0;
     DurationChange found;
     found.key = std::get<0>(key);
-    found.name = std::get<2>(key);
+    found.interval_name = std::get<2>(key);
     found.runs = series.runs;
-    found.since = comparison->first;
-    found.before = std::move(comparison->before);
-    found.now = std::move(comparison->now);
+    found.first_changed_run_index = comparison->first;
+    found.seconds_before = std::move(comparison->before);
+    found.seconds_after = std::move(comparison->now);
     found.shift = comparison->shift;
-    found.linked_run = series.last->run;
-    found.linked_folder = series.last->folder;
-    found.is_new = !was_reported_before(host_slowdowns, key, series, out.confidence, slower);
+    found.linked_run_id = series.last->run_id;
+    found.linked_case_dir = series.last->case_dir;
+    found.is_new =
+        !was_reported_before(host_slowdowns, key, series, out.confidence_level_per_interval, slower);
     (slower ? out.slower : out.faster).push_back(std::move(found));
   }
   return out;

@@ -33,24 +33,24 @@ class NightlyHistory {
                          const std::string& hash = "k1") {
     StoredCase one;
     one.name = name;
-    one.run = fmt::format("run{:02}", run);
-    one.started = fmt::format("2026-11-{:02}T01:00:00.000Z", run + 1);
+    one.run_id = fmt::format("run{:02}", run);
+    one.run_start_time = fmt::format("2026-11-{:02}T01:00:00.000Z", run + 1);
     one.started_ns = int64_t{run} * 24 * 3600 * 1'000'000'000;
     one.flavour = "lab";
     one.topology = kTopologyPerCase;
-    one.accel = "tcg";
+    one.qemu_accelerator = "tcg";
     one.kernel_hash = hash;
-    one.folder = "cases/" + name;
+    one.case_dir = "cases/" + name;
     one.verdict = letter == 'p' ? "pass" : letter == 'F' ? "fail" : letter == 'E' ? "error" : "skip";
     one.duration = std::chrono::duration_cast<Duration>(std::chrono::duration<double>(seconds));
     last_run_ = std::max(last_run_, run);
     results_.push_back(std::move(one));
     return results_.back();
   }
-  NightlyReport build_report(const std::vector<SeenReport>& seen = {}) const {
+  NightlyReport build_report(const std::vector<FirstSeenKernelReport>& seen = {}) const {
     std::vector<StoredCase> tonight, earlier;
     const std::string night = fmt::format("run{:02}", last_run_);
-    for (const StoredCase& one : results_) (one.run == night ? tonight : earlier).push_back(one);
+    for (const StoredCase& one : results_) (one.run_id == night ? tonight : earlier).push_back(one);
     std::stable_sort(earlier.begin(), earlier.end(),
                      [](const StoredCase& a, const StoredCase& b) { return a.started_ns < b.started_ns; });
     StoredRun run;

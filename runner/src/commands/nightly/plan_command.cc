@@ -36,32 +36,32 @@ struct PlanOptions : CaseChoice {
 };
 
 /// Assumed duration of a case that was never measured.
-constexpr double kUnknownSeconds = 40;
+constexpr double kDefaultCaseDurationSeconds = 40;
 
 /// Parses a --leg value such as "stock:all" (kernel and case selection). The list of cases is filled in
 /// later.
-PlannedLeg parse_leg(const std::string& text) {
+PlannedConfiguration parse_leg(const std::string& text) {
   const size_t colon = text.find(':');
-  PlannedLeg out;
+  PlannedConfiguration out;
   out.kernel = text.substr(0, colon);
-  out.selection = colon == std::string::npos ? "all" : text.substr(colon + 1);
-  if (out.selection != "all" && out.selection != "lab-test" && out.selection != "nightly")
+  out.case_selection = colon == std::string::npos ? "all" : text.substr(colon + 1);
+  if (out.case_selection != "all" && out.case_selection != "lab-test" && out.case_selection != "nightly")
     fail(
         ErrorKind::input,
         "--leg {}: no such selection of cases after the colon: use KERNEL:all, KERNEL:lab-test or KERNEL:nightly",
         text);
-  out.name = out.kernel + "-" + out.selection;
-  if (out.selection == "nightly") out.topology = "kernel-defaults";
+  out.name = out.kernel + "-" + out.case_selection;
+  if (out.case_selection == "nightly") out.topology = "kernel-defaults";
   return out;
 }
 
 /// Looks up the expected duration of a case: the median of its last runs on the same kernel and topology.
-class KnownDurations {
+class HistoricalCaseDurations {
  public:
   double seconds(const std::string& name, const std::string& flavour, const std::string& topology) {
     const std::string stored_topology = topology.empty() ? kTopologyPerCase : topology;
     auto& table = tables_[{flavour, stored_topology}];
-    if (!table) table = history_.durations(flavour, stored_topology);
+    if (!table) table = history_.median_case_durations(flavour, stored_topology);
     const auto known = table->find(name);
     return known == table->end() ? 0 : to_seconds(known->second);
   }
@@ -75,56 +75,57 @@ class KnownDurations {
 /// each kernel.
 void build_debian_kernels(const RunOptions& run, const std::vector<const RegisteredCase*>& cases) {
   std::set<std::string> kernels{run.flavour};
-  for (const RegisteredCase* one : cases) kernels.merge(flavours_of(run, one->spec));
+  for (const RegisteredCase* one : cases) kernels.merge(kernel_flavours_for_case(run, one->spec));
   for (const std::string& kernel : kernels)
-    if (is_debian_name(kernel)) ensure_kernel_built(run.repository, kernel, SignalStop().stop(), stderr);
+    if (is_debian_name(kernel))
+      ensure_kernel_built(run.repository, kernel, StopSignalHandler().stop(), stderr);
 }
 
-void add_cases(NightPlan& plan, const PlanOptions& options) {
-  KnownDurations known;
+void add_cases(NightlyPlan& plan, const PlanOptions& options) {
+  HistoricalCaseDurations known;
   // Skip a case that an earlier leg runs on the same kernel and topology.
   std::set<std::tuple<std::string, std::string, std::string>> planned;
-  for (PlannedLeg& leg : plan.legs) {
+  for (PlannedConfiguration& leg : plan.configurations) {
     PlanOptions leg_options = options;
-    leg_options.selection = leg.selection;
+    leg_options.selection = leg.case_selection;
     leg_options.run.flavour = leg.kernel;
-    refuse_invalid_scripts(leg_options);
+    reject_unloadable_scripts(leg_options);
     std::vector<const RegisteredCase*> cases;
     for (const RegisteredCase& one : all_cases()) {
-      const std::string& flavour = flavour_in(one.spec, leg.kernel);
+      const std::string& flavour = effective_flavour(one.spec, leg.kernel);
       // A case without nodes behaves the same on every topology.
       const std::string topology = one.spec.nodes == 0 ? "" : leg.topology;
-      if (!is_wanted(leg_options, one) || !planned.emplace(one.full_name(), flavour, topology).second)
+      if (!is_case_selected(leg_options, one) || !planned.emplace(one.full_name(), flavour, topology).second)
         continue;
       cases.push_back(&one);
       leg.cases.push_back({one.full_name(), 0, known.seconds(one.full_name(), flavour, leg.topology)});
     }
     build_debian_kernels(leg_options.run, cases);
-    leg.inputs = run_inputs(leg_options.run, cases);
+    leg.input_hashes = hash_run_inputs(leg_options.run, cases);
   }
 }
 
-void assign_shards(NightPlan& plan) {
+void assign_shards(NightlyPlan& plan) {
   std::vector<double> measured;
-  for (const PlannedLeg& leg : plan.legs)
+  for (const PlannedConfiguration& leg : plan.configurations)
     for (const PlannedCase& one : leg.cases)
-      if (one.seconds > 0) measured.push_back(one.seconds);
-  const double unknown = measured.empty() ? kUnknownSeconds : median(measured);
+      if (one.expected_seconds > 0) measured.push_back(one.expected_seconds);
+  const double unknown = measured.empty() ? kDefaultCaseDurationSeconds : median(measured);
   std::vector<Duration> durations;
-  for (PlannedLeg& leg : plan.legs)
+  for (PlannedConfiguration& leg : plan.configurations)
     for (PlannedCase& one : leg.cases) {
-      if (one.seconds <= 0) one.seconds = unknown;
-      durations.push_back(one.length());
+      if (one.expected_seconds <= 0) one.expected_seconds = unknown;
+      durations.push_back(one.duration());
     }
-  const std::vector<int> shards = balance(durations, plan.shards);
+  const std::vector<int> shards = balance_shards(durations, plan.shard_count);
   size_t next = 0;
-  for (PlannedLeg& leg : plan.legs)
-    for (PlannedCase& one : leg.cases) one.shard = shards[next++];
+  for (PlannedConfiguration& leg : plan.configurations)
+    for (PlannedCase& one : leg.cases) one.shard_index = shards[next++];
 }
 
 int check_plan(const PlanOptions& options) {
-  for (const PlannedLeg& leg : read_plan(options.plan).legs)
-    if (const std::string error = outdated_leg_error(leg, options.run); !error.empty()) {
+  for (const PlannedConfiguration& leg : read_plan(options.plan).configurations)
+    if (const std::string error = outdated_configuration_error(leg, options.run); !error.empty()) {
       fmt::print("{}: leg {}: {}\n", options.plan, leg.name, error);
       return 1;
     }
@@ -135,21 +136,22 @@ int check_plan(const PlanOptions& options) {
 
 static int run_plan(const PlanOptions& options) {
   if (!options.plan.empty()) return check_plan(options);
-  refuse_unknown(options.patterns);
-  NightPlan plan{new_run_id(), options.run.seed, options.shards, {}};
+  reject_unknown_patterns(options.patterns);
+  NightlyPlan plan{new_run_id(), options.run.seed, options.shards, {}};
   for (const std::string& text :
        options.legs.empty() ? std::vector<std::string>{options.run.flavour + ":all"} : options.legs)
-    if (PlannedLeg leg = parse_leg(text); std::none_of(
-            plan.legs.begin(), plan.legs.end(), [&](const PlannedLeg& one) { return one.name == leg.name; }))
-      plan.legs.push_back(std::move(leg));
+    if (PlannedConfiguration leg = parse_leg(text);
+        std::none_of(plan.configurations.begin(), plan.configurations.end(),
+                     [&](const PlannedConfiguration& one) { return one.name == leg.name; }))
+      plan.configurations.push_back(std::move(leg));
   add_cases(plan, options);
   assign_shards(plan);
-  std::vector<double> load(static_cast<size_t>(plan.shards));
+  std::vector<double> load(static_cast<size_t>(plan.shard_count));
   std::vector<int> cases(load.size());
-  for (const PlannedLeg& leg : plan.legs)
+  for (const PlannedConfiguration& leg : plan.configurations)
     for (const PlannedCase& one : leg.cases) {
-      load[static_cast<size_t>(one.shard)] += one.seconds;
-      ++cases[static_cast<size_t>(one.shard)];
+      load[static_cast<size_t>(one.shard_index)] += one.expected_seconds;
+      ++cases[static_cast<size_t>(one.shard_index)];
     }
   const std::string text = json_text(plan_json(plan), 1) + "\n";
   if (options.out.empty())
@@ -170,7 +172,7 @@ int plan_command(Args& args) {
           "KERNEL:SELECTION, a kernel flavour and the set of cases to run on it (all, lab-test or nightly); may be repeated; default: stock:all")
       .repeatable();
   args.add("--shards", options.shards, "Number of hosts that share the nightly run")
-      .from(1, 1000)
+      .in_range(1, 1000)
       .shows_default();
   args.add("--seed", options.run.seed, "Seed for all runs of the plan; default: derived from the clock");
   args.add("--out", options.out, "File to write; default: standard output");
@@ -178,7 +180,7 @@ int plan_command(Args& args) {
           "--check", options.plan,
           "Check an existing plan instead of creating one: exit 0 if it is still valid, or 1 if the kernels, the image or the cases have changed, so that its nightly run cannot continue")
       .existing_file();
-  args.footer(
+  args.set_help_footer(
       R"(A plan assigns every case to a shard. All hosts therefore use the same partition, a restarted shard gets
 the same cases again, and `o2lab merge --plan` can detect lost cases. The longest cases are assigned first,
 each to the shard with the smallest total so far. The duration of a case is the median of its last five
@@ -192,8 +194,8 @@ same kernel and topology.
 The scripts in lab/nightly/ run these steps on one host or on several.)");
   if (!args.parse()) return 0;
   load_cases();
-  expand_suites(options.patterns);
-  settle(options.run, args.line());
+  expand_suite_names(options.patterns);
+  normalize_run_options(options.run, args.command_line());
   return run_plan(options);
 }
 

@@ -18,19 +18,20 @@ void BundleStrategy::on_start(WorkerPool& pool) {
 }
 
 std::optional<Trial> BundleStrategy::next_trial(const Trial*) {
-  if (started_ == max_runs_ || tally_.ended()) return std::nullopt;
+  if (started_ == max_runs_ || tally_.is_complete()) return std::nullopt;
   return Trial{.test = bundled_.name, .repetition = started_++, .kernel = bundled_.kernel};
 }
 
 void BundleStrategy::on_result(const Trial&, CaseResult& result) {
-  tally_.take(result);
+  tally_.add_result(result);
 }
 
 Strategy::Conclusion BundleStrategy::conclude(WorkerPool& pool) {
   pool.result().statistics["sampling"] = "outcome";
   return {.code = tally_.exit_code(),
           .code_is_final = tally_.exit_code() == 0,
-          .files = {{kReproductionName, dump({{"case", bundled_.name}, {"failure", bundled_.failure}})}},
+          .files = {{kReproductionFileName,
+                     pretty_json({{"case", bundled_.name}, {"failure", bundled_.failure}})}},
           .text = pool.interrupted() ? "" : tally_.verdict() + "\n"};
 }
 

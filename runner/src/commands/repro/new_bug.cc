@@ -81,17 +81,17 @@ std::string with_case_name(std::string text, const std::string& name) {
 
 /// Copies the files that the script uses from its directory, and reports each file that cannot be copied.
 void copy_script_files(const fs::path& script, std::string_view steps, const fs::path& dir) {
-  for (const ScriptFile& used : files_beside(script, steps)) {
+  for (const ScriptFile& used : files_used_by_script(script, steps)) {
     std::error_code error;
-    if (used.missing.empty()) {
+    if (used.skip_reason.empty()) {
       fs::create_directories((dir / used.name).parent_path(), error);
       fs::copy_file(script.parent_path() / used.name, dir / used.name, error);
     }
-    if (used.missing.empty() && !error)
+    if (used.skip_reason.empty() && !error)
       fmt::print("{}\n", (dir / used.name).native());
     else
       fmt::print(stderr, "o2lab: {}: not copied, although the script uses it: {}\n", used.name,
-                 error ? error.message() : used.missing);
+                 error ? error.message() : used.skip_reason);
   }
 }
 
@@ -99,12 +99,12 @@ void copy_script_files(const fs::path& script, std::string_view steps, const fs:
 
 static int run_new_bug(const NewBugOptions& options) {
   const std::string& id = options.ids.front();
-  require_new_name("new-bug", id);
+  require_valid_name("new-bug", id);
   const fs::path dir = folder_for_new_cases(repository_root()) / "bugs" / id;
   if (fs::exists(dir)) fail(ErrorKind::input, "{}: already exists", dir.native());
   std::string steps;
   if (!options.script.empty()) {
-    steps = read_text(options.script);
+    steps = read_user_text_file(options.script);
     load_script(options.script);  // reports an invalid script before anything is written
   }
   std::error_code error;
@@ -120,7 +120,7 @@ static int run_new_bug(const NewBugOptions& options) {
       "{0}/bug.toml\n{0}/{2}\nFill in each TODO, then run: {3}{4} repro {1}\n"
       "After adding a fix to [good]: {4} repro {1} --both\n",
       dir.native(), id, options.script.empty() ? "case.cc" : "steps.sh",
-      options.script.empty() && !is_installed() ? "make runner && " : "", typed_program());
+      options.script.empty() && !is_installed() ? "make runner && " : "", invoked_program_name());
   return 0;
 }
 
@@ -128,7 +128,7 @@ int new_bug_command(Args& args) {
   NewBugOptions options;
   args.add("ID", options.ids, "Name of the bug's directory: lower-case letters, digits and dashes")
       .required()
-      .takes(1, 1);
+      .value_count(1, 1);
   args.add("--from-script", options.script, "Steps of the report as a bash script: copied to steps.sh")
       .existing_file();
   if (!args.parse()) return 0;

@@ -33,12 +33,12 @@ struct ReproOptions {
 /// Builds the kernel that has the bug (`bad`), or the kernel that does not.
 KernelBuild build_bug_kernel(const KernelBuilder& builder, const Bug& bug, const std::string& flavour,
                              bool bad) {
-  const BugKernel& kernel = bad ? bug.bad : bug.good;
+  const BugKernel& kernel = bad ? bug.bad_kernel : bug.good_kernel;
   const KernelRef link = KernelRef(flavour).for_bug(bug.id, bad);
   builder.build_modules(
-      {.flavour = build_name_of(bug, kernel, flavour),
-       .series_end = kernel.series_end,
-       .omitted_fixes = kernel.without,
+      {.flavour = kernel_make_variable_value(bug, kernel, flavour),
+       .series_end = kernel.last_series_part,
+       .omitted_fixes = kernel.omitted_fix_numbers,
        .extra_patches = kernel.patches,
        .default_source = kernel.linux_version.empty() ? bug.linux_version : kernel.linux_version},
       link, stdout);
@@ -46,19 +46,20 @@ KernelBuild build_bug_kernel(const KernelBuilder& builder, const Bug& bug, const
 }
 
 ReproResult reproduce_bug(const ReproOptions& options, const Bug& reported, const StopFd& stop) {
-  const std::string flavour = options.bug_kernel.empty() ? reported.kernels.front() : options.bug_kernel;
-  const Bug bug = bug_on_kernel(reported, flavour);
+  const std::string flavour =
+      options.bug_kernel.empty() ? reported.reproducing_flavours.front() : options.bug_kernel;
+  const Bug bug = adapt_bug_to_kernel(reported, flavour);
   fmt::print("o2lab: {}: {}\n", bug.id, bug.title);
-  for (const std::string& source : bug.source) fmt::print("  {}\n", source);
+  for (const std::string& source : bug.report_references) fmt::print("  {}\n", source);
   std::fflush(stdout);
   const KernelBuilder builder(options.run.repository, stop);
   ReproStrategy::Kernels kernels{flavour, build_bug_kernel(builder, bug, flavour, true), std::nullopt};
-  if ((options.both || options.all) && bug.has_good)
+  if ((options.both || options.all) && bug.has_good_kernel)
     kernels.good = build_bug_kernel(builder, bug, flavour, false);
   RunOptions run_options = options.run;
   run_options.run_id = new_run_id();
   run_options.flavour = kernels.bad.flavour;
-  run_options.bundles = 1;  // one is enough, because the kernels of a bug can be rebuilt in seconds
+  run_options.max_bundles = 1;  // one is enough, because the kernels of a bug can be rebuilt in seconds
   ReproStrategy strategy(options.run, bug, std::move(kernels), options.bug_runs);
   const int code = run_trials(strategy, run_options, {.workers = options.jobs}, stop);
   return {code, strategy.verdict()};
@@ -70,11 +71,12 @@ int list_bugs(const fs::path& repository) {
   for (const std::string& id : bug_ids(repository)) {
     try {
       Bug bug = load_bug(repository, id);
-      bug = bug_on_kernel(bug, bug.kernels.front());
+      bug = adapt_bug_to_kernel(bug, bug.reproducing_flavours.front());
       fmt::print(
           "{}\n  {}\n  kernels: {}; bad: {}; good: {}; reproduces in about {:.3g} % of runs of {} each, with {}\n",
-          id, bug.title, fmt::join(bug.kernels, ", "), bug.bad.what(),
-          bug.has_good ? bug.good.what() : "none known", 100 * bug.rate, human(bug.one_run), bug.case_name);
+          id, bug.title, fmt::join(bug.reproducing_flavours, ", "), bug.bad_kernel.description(),
+          bug.has_good_kernel ? bug.good_kernel.description() : "none known", 100 * bug.reproduction_rate,
+          human(bug.trial_duration), bug.case_name);
     } catch (const Error& error) {
       fmt::print(stderr, "o2lab: {}\n", error.what());
       code = exit_code(error.kind());
@@ -84,7 +86,8 @@ int list_bugs(const fs::path& repository) {
 }
 
 bool reproduces_on(const Bug& bug, const std::string& kernel) {
-  return kernel.empty() || std::find(bug.kernels.begin(), bug.kernels.end(), kernel) != bug.kernels.end();
+  return kernel.empty() || std::find(bug.reproducing_flavours.begin(), bug.reproducing_flavours.end(),
+                                     kernel) != bug.reproducing_flavours.end();
 }
 
 /// Checks all bugs before the first kernel is built. With --all, an invalid bug.toml is reported and skipped.
@@ -98,7 +101,7 @@ std::vector<Bug> wanted_bugs(const ReproOptions& options) {
         out.push_back(std::move(bug));
       else if (!options.all)
         fail(ErrorKind::input, "--kernel {}: {} reproduces on {}, according to {}", options.bug_kernel,
-             bug.id, fmt::join(bug.kernels, ", "), bug.file.native());
+             bug.id, fmt::join(bug.reproducing_flavours, ", "), bug.toml_file.native());
     } catch (const Error& error) {
       if (!options.all) throw;
       fmt::print(stderr, "o2lab: skipping a bug: {}\n", error.what());
@@ -119,7 +122,7 @@ static int run_repro(const ReproOptions& options, const StopFd& stop) {
   const std::vector<Bug> wanted = wanted_bugs(options);
   if (wanted.empty())
     fail(ErrorKind::input, "--kernel {}: no bug in cases/bugs reproduces on this kernel", options.bug_kernel);
-  make_ready(options.run, stop);
+  prepare_run(options.run, stop);
   return repro_each(
       wanted, [&](const Bug& bug) { return reproduce_bug(options, bug, stop); },
       [&] { return stop.raised(); }, stdout);
@@ -130,22 +133,22 @@ int repro_command(Args& args) {
   args.add(
       "ID|BUNDLE", options.patterns,
       "Directories in cases/bugs/ (none: list them), or the bundle.tar.zst of a failed case, or an extracted bundle");
-  args.flag("--all", options.all, "Run every bug, as with --both");
-  args.flag("--both", options.both,
-            "Also run the kernel without the bug, alternating with the kernel that has it");
+  args.add_flag("--all", options.all, "Run every bug, as with --both");
+  args.add_flag("--both", options.both,
+                "Also run the kernel without the bug, alternating with the kernel that has it");
   args.add(
       "--kernel", options.bug_kernel,
       "A kernel that bug.toml names; default: the first. Instead of stock, you can use Debian's unpatched kernel: debian or debian-7.3. With --all, run only the bugs that name this kernel");
   args.add(
           "--repeat", options.bug_runs,
           "Run exactly N times, to measure the failure rate. By default, each kernel runs until the symptom occurs, or often enough to see it with 99 % probability at the rate in bug.toml (at least 3 times). For a bundle, N is the maximum number of runs (default: 21)")
-      .from(1, 1000000);
+      .in_range(1, 1000000);
   args.add("--jobs", options.jobs, "Run N trials in parallel, each on its own nodes")
-      .from(1, 16)
+      .in_range(1, 16)
       .shows_default();
   add_host_options(args, options.run);
   args.add("--seed", options.run.seed, "Random seed; default: from the clock");
-  args.footer(
+  args.set_help_footer(
       R"(cases/bugs/ID/bug.toml describes a bug: the report, the symptom, the affected kernels and the case that
 reproduces it. Patches in the same directory (a fix, or the revert of one) make the bad and the good kernel.
 Both share one vmlinux, so after `make kernel` they build in seconds.
@@ -162,8 +165,8 @@ Exit: 0 reproduced (with --both, the good kernel also passed often enough), 1 no
   o2lab repro --all --kernel debug     run all bugs of that flavour and print a table)");
   if (!args.parse()) return 0;
   load_cases();
-  settle(options.run, args.line());
-  return supervised([&](const StopFd& stop) { return run_repro(options, stop); });
+  normalize_run_options(options.run, args.command_line());
+  return run_supervised([&](const StopFd& stop) { return run_repro(options, stop); });
 }
 
 }  // namespace o2lab

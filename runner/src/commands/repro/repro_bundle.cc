@@ -65,9 +65,9 @@ RunOptions options_for(const RunOptions& given, const BundledCase& bundled, cons
   out.seed = bundled.seed;
   out.no_faults = bundled.no_faults;
   out.naive_disk = bundled.naive_disk;
-  out.shrink = 0;
-  out.bundles = 0;
-  if (!bundled.schedule.empty()) out.schedule = read_schedule(root / bundled.schedule);
+  out.max_shrink_tries = 0;
+  out.max_bundles = 0;
+  if (!bundled.schedule.empty()) out.schedule = read_fault_schedule(root / bundled.schedule);
   return out;
 }
 
@@ -81,14 +81,16 @@ std::string missing_program_reason(const nlohmann::json& manifest) {
 /// Runs repro.sh of the bundle, which reports what is missing on this host.
 int run_bundled_program(const fs::path& root, const RunOptions& options, int max_runs, const StopFd& stop) {
   std::vector<std::string> argv{
-      (root / "repro.sh").native(), "--accel",   name_of(options.accel),  "--repeat",
-      std::to_string(max_runs),     "--results", options.results.native()};
-  if (!options.connect.empty()) argv.insert(argv.end(), {"--connect", options.connect});
+      (root / "repro.sh").native(), "--accel",   name_of(options.accel),      "--repeat",
+      std::to_string(max_runs),     "--results", options.results_dir.native()};
+  if (!options.libvirt_uri.empty()) argv.insert(argv.end(), {"--connect", options.libvirt_uri});
   std::fflush(stdout);
   // The bundled program is deleted afterwards, so the commands that it suggests must name this program.
-  const TypedCommand typed{{}, fs::current_path(), options.command};
-  Process process = Process::start(
-      {argv, {{kTypedVariable, json_text(nlohmann::json(typed))}, {kCalledAs, program_invocation_name}}, {}});
+  const OriginalCommandLine typed{{}, fs::current_path(), options.command};
+  Process process = Process::start({argv,
+                                    {{kOriginalCommandVariable, json_text(nlohmann::json(typed))},
+                                     {kInvokedNameEnvVar, program_invocation_name}},
+                                    {}});
   std::optional<ExitStatus> status;
   while (!status && !stop.raised()) status = process.wait(Deadline::in(200ms));
   if (!status) {
@@ -132,11 +134,11 @@ int repro_bundle(const fs::path& bundle, const RunOptions& options, int max_runs
                missing_program);
   for (const auto& piece : manifest.at("pieces"))
     if (const std::string name = piece.at("name"); name.starts_with("cases/") && piece.contains("missing"))
-      fmt::print(stderr, "o2lab: the bundle lacks {}, which its script uses: {}\n", one_line(name),
-                 one_line(piece.value("missing", "")));
+      fmt::print(stderr, "o2lab: the bundle lacks {}, which its script uses: {}\n", to_truncated_line(name),
+                 to_truncated_line(piece.value("missing", "")));
   // Topologies and builds are then looked up in the bundle.
   ::setenv("O2LAB_ROOT", root.c_str(), 1);
-  require_host(options.results);
+  check_host_requirements(options.results_dir);
   const RunOptions bundle_options = options_for(options, bundled, root);
   BundleStrategy strategy(bundled, bundle_options, max_runs);
   return run_trials(strategy, bundle_options, {}, stop);

@@ -26,7 +26,7 @@ ReproStrategy::ReproStrategy(const RunOptions& options, Bug bug, Kernels kernels
     : options_(options),
       kernels_(std::move(kernels)),
       trial_(std::move(bug), kernels_.good.has_value(), fixed_runs),
-      max_runs_(fixed_runs > 0 ? fixed_runs : 2 * trial_.bug().runs_needed()) {}
+      max_runs_(fixed_runs > 0 ? fixed_runs : 2 * trial_.bug().runs_needed_to_reproduce()) {}
 
 void ReproStrategy::on_start(WorkerPool& pool) {
   run_dir_ = pool.run_dir();
@@ -39,7 +39,7 @@ std::optional<Trial> ReproStrategy::next_trial(const Trial*) {
   // The order alternates, so that other load on the host affects both kernels alike.
   const bool bad_first = started_[1] == started_[0] ? started_[1] % 2 == 0 : started_[1] < started_[0];
   for (const bool bad : {bad_first, !bad_first})
-    if (int& started = started_[bad ? 1 : 0]; trial_.needs(bad) && started < max_runs_)
+    if (int& started = started_[bad ? 1 : 0]; trial_.needs_another_run(bad) && started < max_runs_)
       return Trial{.test = trial_.bug().case_name,
                    .repetition = static_cast<unsigned>(started++),
                    .kernel = kernel(bad).flavour,
@@ -51,14 +51,15 @@ void ReproStrategy::on_result(const Trial& trial, CaseResult& result) {
   const bool bad = trial.side != 0;
   const BugTally before = trial_.tally(bad);
   result.name += fmt::format("/{}", side_name(bad));
-  result = trial_.take(bad, std::move(result), run_dir_);
+  result = trial_.add_result(bad, std::move(result), run_dir_);
   const BugTally& now = trial_.tally(bad);
   fmt::print("[{:>4}] {:<9} {:>8}  {}\n", side_name(bad),
-             now.shown > before.shown                     ? "symptom"
+             now.reproduced > before.reproduced           ? "symptom"
              : now.clean > before.clean                   ? "clean"
              : now.other_failures > before.other_failures ? "unrelated"
                                                           : "error",
-             human(result.waited()), result.messages.empty() ? "" : one_line(result.messages.front().text));
+             human(result.waited()),
+             result.messages.empty() ? "" : to_truncated_line(result.messages.front().text));
 }
 
 /// Returns the results on one kernel and what that kernel was built from, for `make posting` to quote.
@@ -67,31 +68,32 @@ nlohmann::json ReproStrategy::evidence(bool bad) const {
   if (!bad && !trial_.both()) return nullptr;
   const KernelBuild& build = kernel(bad);
   const BugTally& tally = trial_.tally(bad);
-  return {{"kernel", (bad ? trial_.bug().bad : trial_.bug().good).what()},
+  return {{"kernel", (bad ? trial_.bug().bad_kernel : trial_.bug().good_kernel).description()},
           {"flavour", kernels_.flavour},
           {"description", describe(build)},
           {"release", build.release},
           {"patches", build.info.value("patches", nlohmann::json::array())},
-          {"shown", tally.shown},
+          {"shown", tally.reproduced},
           {"clean", tally.clean},
           {"other_failures", tally.other_failures}};
 }
 
 Strategy::Conclusion ReproStrategy::conclude(WorkerPool& pool) {
-  if (trial_.sampling() == Sampling::outcome) pool.result().statistics["sampling"] = "outcome";
+  if (trial_.sampling() == StoppingRule::outcome) pool.result().statistics["sampling"] = "outcome";
   const Bug& bug = trial_.bug();
-  return {.code = trial_.exit_code(),
-          .files = {{kReproductionName,
-                     dump({{"bug", bug.id}, {"bad", evidence(true)}, {"good", evidence(false)}})}},
-          .html_section =
-              fmt::format("<section><h2>{}</h2><p>{}</p><p>{}</p></section>", html(bug.title),
-                          html(fmt::format("{}", fmt::join(bug.source, ", "))), html(trial_.verdict())),
-          .print_summary = false,
-          .text = fmt::format("{}run       {}\n{}\n", setup_summary(setup_lines(pool.result())),
-                              (run_dir_ / "index.html").native(), trial_.verdict()),
-          .remark = trial_.tally(true).shown == 0 && trial_.tally(true).clean > 0
-                        ? hint_for_unreproduced_bug(bug, kernel(true))
-                        : ""};
+  return {
+      .code = trial_.exit_code(),
+      .files = {{kReproductionFileName,
+                 pretty_json({{"bug", bug.id}, {"bad", evidence(true)}, {"good", evidence(false)}})}},
+      .html_section = fmt::format("<section><h2>{}</h2><p>{}</p><p>{}</p></section>", escape_html(bug.title),
+                                  escape_html(fmt::format("{}", fmt::join(bug.report_references, ", "))),
+                                  escape_html(trial_.verdict())),
+      .print_summary = false,
+      .text = fmt::format("{}run       {}\n{}\n", run_setup_summary_text(describe_run_setup(pool.result())),
+                          (run_dir_ / "index.html").native(), trial_.verdict()),
+      .remark = trial_.tally(true).reproduced == 0 && trial_.tally(true).clean > 0
+                    ? hint_to_rerun_bug_unpatched(bug, kernel(true))
+                    : ""};
 }
 
 }  // namespace o2lab

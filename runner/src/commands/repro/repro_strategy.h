@@ -35,7 +35,7 @@ class ReproStrategy : public Strategy {
 
   const RunOptions& options_;
   const Kernels kernels_;
-  BugTrial trial_;
+  BugReproduction trial_;
   const int max_runs_;  ///< on each kernel
   fs::path run_dir_;
   std::array<int, 2> started_{};  ///< numbers of runs on the good and on the bad kernel

@@ -24,7 +24,7 @@ class ReproStrategyTest : public StrategyTest {
     Bug bug;
     bug.id = "slow-mount";
     bug.case_name = "Fake.Mount";
-    bug.symptom.verdict = "for node2 to mount";
+    bug.symptom.finding_regex = "for node2 to mount";
     ReproStrategy::Kernels kernels{"stock", build_named("bad"), std::nullopt};
     if (both) kernels.good = build_named("good");
     ReproStrategy strategy(options_, bug, kernels, fixed_runs);

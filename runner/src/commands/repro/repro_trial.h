@@ -13,7 +13,7 @@ namespace o2lab {
 
 /// Results of all runs of a bug on one kernel.
 struct BugTally {
-  int shown = 0;                    ///< runs with the symptom of the bug
+  int reproduced = 0;               ///< runs with the symptom of the bug
   int clean = 0;                    ///< runs that passed
   int other_failures = 0;           ///< runs that failed with another symptom
   int no_verdict = 0;               ///< runs without a verdict; not counted as trials
@@ -21,19 +21,19 @@ struct BugTally {
   std::string symptom_line;         ///< first line that matched the symptom
   std::string first_other_failure;  ///< reason of the first failure with another symptom
   std::string first_retried;        ///< first finding of an attempt that was retried
-  int trials() const { return shown + clean + other_failures; }
-  /// Returns "3 of 20 runs, 15 % [5.2 to 36 %]", with the confidence interval of interval_of().
-  std::string text(Sampling sampling) const;
+  int trials() const { return reproduced + clean + other_failures; }
+  /// Returns "3 of 20 runs, 15 % [5.2 to 36 %]", with the confidence interval of failure_rate_interval_95().
+  std::string text(StoppingRule sampling) const;
 };
 
 /// Decides whether a bug is reproduced. Counts the runs on the bad and the good kernel, and knows which
 /// kernel needs more runs.
-class BugTrial {
+class BugReproduction {
  public:
   /// With `both`, the good kernel runs as well. `fixed` is the number of runs on each kernel, regardless of
   /// their results; 0 means until the result is clear.
-  BugTrial(Bug bug, bool both, int fixed = 0)
-      : bug_(std::move(bug)), both_(both && bug_.has_good), fixed_(fixed) {}
+  BugReproduction(Bug bug, bool both, int fixed = 0)
+      : bug_(std::move(bug)), both_(both && bug_.has_good_kernel), fixed_(fixed) {}
 
   const Bug& bug() const { return bug_; }
   bool both() const { return both_; }
@@ -41,13 +41,13 @@ class BugTrial {
 
   /// Counts a run and returns its result as the reports should show it: on the bad kernel, a run with the
   /// symptom counts as a pass. `run_dir` is the run directory, which has the console logs.
-  CaseResult take(bool bad, CaseResult result, const fs::path& run_dir);
+  CaseResult add_result(bool bad, CaseResult result, const fs::path& run_dir);
   /// True if this kernel needs another run. The bad kernel runs until the bug reproduces, and the good kernel
-  /// until its first failure. Both stop after Bug::runs_needed() conclusive runs.
-  bool needs(bool bad) const;
+  /// until its first failure. Both stop after Bug::runs_needed_to_reproduce() conclusive runs.
+  bool needs_another_run(bool bad) const;
   /// True if too many runs in a row were inconclusive.
   bool given_up(bool bad) const { return given_up(bad ? bad_ : good_); }
-  bool answered() const { return !needs(true) && !needs(false); }
+  bool is_complete() const { return !needs_another_run(true) && !needs_another_run(false); }
   enum class Answer {
     reproduced,      ///< the bug reproduced, and the good kernel, if it ran, passed often enough
     not_reproduced,  ///< the bug did not reproduce, or the good kernel failed
@@ -59,7 +59,7 @@ class BugTrial {
   /// Returns 0 if reproduced, 1 if not, and 3 if inconclusive.
   int exit_code() const;
 
-  Sampling sampling() const { return fixed_ > 0 ? Sampling::fixed : Sampling::outcome; }
+  StoppingRule sampling() const { return fixed_ > 0 ? StoppingRule::fixed : StoppingRule::outcome; }
 
  private:
   bool has_enough_runs(const BugTally& tally) const;
@@ -80,9 +80,9 @@ class BundleReproduction {
  public:
   BundleReproduction(std::string name, FailureSignature failure)
       : name_(std::move(name)), failure_(std::move(failure)) {}
-  void take(const CaseResult& result);
+  void add_result(const CaseResult& result);
   /// True if no more runs are needed: the failure reproduced, or too many runs in a row were inconclusive.
-  bool ended() const;
+  bool is_complete() const;
   /// Returns one line that starts with "reproduced", "not reproduced" or "cannot tell".
   std::string verdict() const;
   /// Returns 0 if reproduced, 1 if not, and 3 if inconclusive.

@@ -28,28 +28,28 @@ class BundleReproductionTest : public testing::Test {
 
 TEST_F(BundleReproductionTest, RunsUntilTheSameFailure) {
   for (int run = 0; run < 3; ++run) {
-    EXPECT_FALSE(trial_.ended());
-    trial_.take(ended(Verdict::pass));
+    EXPECT_FALSE(trial_.is_complete());
+    trial_.add_result(ended(Verdict::pass));
   }
   EXPECT_EQ(trial_.exit_code(), 1);
   EXPECT_THAT(trial_.verdict(), StartsWith("not reproduced: Suite.Name failed by TIMEOUT: waited"));
-  trial_.take(ended(Verdict::fail, "waited 12 s for node2"));
-  EXPECT_TRUE(trial_.ended());
+  trial_.add_result(ended(Verdict::fail, "waited 12 s for node2"));
+  EXPECT_TRUE(trial_.is_complete());
   EXPECT_EQ(trial_.exit_code(), 0);
   EXPECT_THAT(trial_.verdict(), StartsWith("reproduced: "));
   EXPECT_THAT(trial_.verdict(), HasSubstr(": 1 of 4 runs, 25 % ["));
 }
 
 TEST_F(BundleReproductionTest, GivesUpAfterOtherFailures) {
-  for (int run = 0; run < 3; ++run) trial_.take(ended(Verdict::fail, "another"));
-  EXPECT_TRUE(trial_.ended());
+  for (int run = 0; run < 3; ++run) trial_.add_result(ended(Verdict::fail, "another"));
+  EXPECT_TRUE(trial_.is_complete());
   EXPECT_EQ(trial_.exit_code(), 1);
   EXPECT_THAT(trial_.verdict(), HasSubstr("3 with another failure: TIMEOUT: another"));
 }
 
 TEST_F(BundleReproductionTest, LabErrorsAreInconclusive) {
-  for (int run = 0; run < 3; ++run) trial_.take(ended(Verdict::error, "no space"));
-  EXPECT_TRUE(trial_.ended());
+  for (int run = 0; run < 3; ++run) trial_.add_result(ended(Verdict::error, "no space"));
+  EXPECT_TRUE(trial_.is_complete());
   EXPECT_EQ(trial_.exit_code(), 3);
   EXPECT_EQ(trial_.verdict(), "cannot tell: the lab failed: INFRA: no space");
 }
@@ -59,7 +59,7 @@ TEST(BundleReproduction, DifferentTextAtTheSameScriptLineCountsAsReproduced) {
     return recorded("A.a", [&](CaseRecord& record) { record_script_failure(record, 7, seen); });
   };
   BundleReproduction trial("A.a", signature_of(saw("file120 is not listed")));
-  trial.take(saw("file137 is not listed"));
+  trial.add_result(saw("file137 is not listed"));
   EXPECT_EQ(trial.exit_code(), 0);
   EXPECT_THAT(trial.verdict(), HasSubstr("new in this run: file137"));
 }

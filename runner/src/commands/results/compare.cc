@@ -22,20 +22,25 @@ namespace {
 struct CompareOptions {
   std::vector<std::string> runs;
   std::vector<std::string> patterns;  ///< patterns for case names
-  fs::path results = default_run_options().results;
+  fs::path results = default_run_options().results_dir;
   bool json = false;
 };
 
 using nlohmann::ordered_json;
 
-std::vector<Sample> samples_of(RunHistory& history, const std::string& pattern, const std::string& cases,
-                               std::vector<std::string>& ids) {
+std::vector<CaseResultSample> load_samples_from_history(RunHistory& history, const std::string& pattern,
+                                                        const std::string& cases,
+                                                        std::vector<std::string>& ids) {
   ids = matching_run_ids(history, pattern);
-  std::vector<Sample> out;
+  std::vector<CaseResultSample> out;
   for (const StoredCase& one : history.cases(cases, pattern)) {
-    Sample sample{one.name, one.verdict, {{kWholeCase, to_seconds(one.duration)}}, one.flavour, one.topology};
+    CaseResultSample sample{one.name,
+                            one.verdict,
+                            {{kWholeCaseIntervalName, to_seconds(one.duration)}},
+                            one.flavour,
+                            one.topology};
     for (const Interval& i : one.intervals)
-      if (i.measured) sample.seconds.emplace_back(i.name, to_seconds(*i.measured));
+      if (i.measured) sample.interval_seconds.emplace_back(i.name, to_seconds(*i.measured));
     out.push_back(std::move(sample));
   }
   return out;
@@ -44,50 +49,51 @@ std::vector<Sample> samples_of(RunHistory& history, const std::string& pattern, 
 ordered_json json_of(const std::vector<ComparedVerdict>& verdicts) {
   ordered_json out = ordered_json::array();
   for (const ComparedVerdict& v : verdicts)
-    out.push_back({{"case", v.test},
-                   {"on", v.on},
+    out.push_back({{"case", v.case_name},
+                   {"on", v.kernel_and_topology},
                    {"a", {{"ran", v.a_ran}, {"failed", v.a_failed}}},
                    {"b", {{"ran", v.b_ran}, {"failed", v.b_failed}}},
-                   {"p", v.p}});
+                   {"p", v.p_value}});
   return out;
 }
 
-ordered_json json_of(const Comparison& comparison, const std::vector<std::string>& run_ids_a,
+ordered_json json_of(const RunSetComparison& comparison, const std::vector<std::string>& run_ids_a,
                      const std::vector<std::string>& run_ids_b) {
   ordered_json intervals = ordered_json::array();
   for (const ComparedInterval& i : comparison.intervals) {
-    ordered_json one{{"case", i.test},
-                     {"on", i.on},
+    ordered_json one{{"case", i.case_name},
+                     {"on", i.kernel_and_topology},
                      {"interval", i.name},
-                     {"a", {{"n", i.a.size()}, {"median", median(i.a)}}},
-                     {"b", {{"n", i.b.size()}, {"median", median(i.b)}}},
+                     {"a", {{"n", i.seconds_in_a.size()}, {"median", median(i.seconds_in_a)}}},
+                     {"b", {{"n", i.seconds_in_b.size()}, {"median", median(i.seconds_in_b)}}},
                      {"shift", i.shift.median},
                      {"ci95", ordered_json()},
-                     {"differs", i.shift.differs()},
-                     {"p", i.p},
-                     {"holds", i.holds},
+                     {"differs", i.shift.is_significant()},
+                     {"p", i.p_value},
+                     {"holds", i.is_significant},
                      {"text", i.text()}};
-    if (i.shift.known) one["ci95"] = {i.shift.interval.low, i.shift.interval.high};
+    if (i.shift.has_interval)
+      one["ci95"] = {i.shift.confidence_interval.low, i.shift.confidence_interval.high};
     intervals.push_back(std::move(one));
   }
   ordered_json overall = ordered_json::array();
-  for (const OverallChange& o : comparison.overall)
+  for (const OverallDurationChange& o : comparison.overall)
     overall.push_back({{"name", o.name},
-                       {"pairs", o.pairs},
+                       {"pairs", o.compared_case_count},
                        {"ratio", std::exp(o.shift.median)},
-                       {"differs", o.shift.differs()},
+                       {"differs", o.shift.is_significant()},
                        {"text", o.text()}});
   return {{"a", run_ids_a},
           {"b", run_ids_b},
-          {"in_both", comparison.in_both},
+          {"in_both", comparison.common_case_count},
           {"new_failures", json_of(comparison.new_failures)},
-          {"mended", json_of(comparison.mended)},
-          {"only_a", comparison.only_a},
-          {"only_b", comparison.only_b},
+          {"mended", json_of(comparison.fixed)},
+          {"only_a", comparison.cases_only_in_a},
+          {"only_b", comparison.cases_only_in_b},
           {"overall", std::move(overall)},
-          {"looked_at", comparison.looked_at},
-          {"differ", comparison.differ},
-          {"hold", comparison.hold},
+          {"looked_at", comparison.compared},
+          {"differ", comparison.significant_uncorrected},
+          {"hold", comparison.significant_corrected},
           {"intervals", std::move(intervals)}};
 }
 
@@ -95,24 +101,24 @@ void print_verdicts(const char* title, const std::vector<ComparedVerdict>& verdi
   if (!verdicts.empty()) fmt::print("{}\n", title);
   for (const ComparedVerdict& v : verdicts)
     fmt::print("  {}: {} of {} failed before, {} of {} now, p = {:.2g} (Fisher)\n", v.label(), v.a_failed,
-               v.a_ran, v.b_failed, v.b_ran, v.p);
+               v.a_ran, v.b_failed, v.b_ran, v.p_value);
 }
 
-void print(const Comparison& comparison, size_t run_count_a, size_t run_count_b) {
-  fmt::print("{} and {} runs, {} cases in both", run_count_a, run_count_b, comparison.in_both);
-  if (!comparison.only_a.empty() || !comparison.only_b.empty())
-    fmt::print(", {} cases only in the first set of runs, {} only in the second", comparison.only_a.size(),
-               comparison.only_b.size());
+void print(const RunSetComparison& comparison, size_t run_count_a, size_t run_count_b) {
+  fmt::print("{} and {} runs, {} cases in both", run_count_a, run_count_b, comparison.common_case_count);
+  if (!comparison.cases_only_in_a.empty() || !comparison.cases_only_in_b.empty())
+    fmt::print(", {} cases only in the first set of runs, {} only in the second",
+               comparison.cases_only_in_a.size(), comparison.cases_only_in_b.size());
   fmt::print("\n");
-  for (const OverallChange& o : comparison.overall) fmt::print("{}: {}\n", o.name, o.text());
+  for (const OverallDurationChange& o : comparison.overall) fmt::print("{}: {}\n", o.name, o.text());
   print_verdicts("new failures", comparison.new_failures);
-  print_verdicts("fixed", comparison.mended);
-  if (const std::string text = comparison.together(); !text.empty()) fmt::print("{}\n", text);
+  print_verdicts("fixed", comparison.fixed);
+  if (const std::string text = comparison.multiple_testing_text(); !text.empty()) fmt::print("{}\n", text);
   enum class Significance { after_correction, before_correction, none };
   const auto significance_of = [](const ComparedInterval& i) {
-    return i.holds             ? Significance::after_correction
-           : i.shift.differs() ? Significance::before_correction
-                               : Significance::none;
+    return i.is_significant           ? Significance::after_correction
+           : i.shift.is_significant() ? Significance::before_correction
+                                      : Significance::none;
   };
   size_t same = 0, unknown = 0;
   for (const Significance group :
@@ -120,15 +126,16 @@ void print(const Comparison& comparison, size_t run_count_a, size_t run_count_b)
     std::string test;
     for (const ComparedInterval& i : comparison.intervals) {
       if (significance_of(i) != group) continue;
-      if (group == Significance::none && comparison.in_both > 5) {
-        ++(i.shift.known ? same : unknown);
+      if (group == Significance::none && comparison.common_case_count > 5) {
+        ++(i.shift.has_interval ? same : unknown);
         continue;
       }
       if (test != i.label()) fmt::print("{}\n", i.label());
       test = i.label();
-      fmt::print(
-          "  {}: {}{}\n", i.name, i.text(),
-          group == Significance::before_correction ? fmt::format("; p = {:.2g}, may be chance", i.p) : "");
+      fmt::print("  {}: {}{}\n", i.name, i.text(),
+                 group == Significance::before_correction
+                     ? fmt::format("; p = {:.2g}, may be chance", i.p_value)
+                     : "");
     }
   }
   if (same + unknown > 0)
@@ -144,11 +151,11 @@ static int run_compare(const CompareOptions& options) {
   RunHistory b_history = open_history_for_run(options.runs.at(1), options.results);
   const std::string cases = options.patterns.empty() ? "*" : options.patterns.front();
   std::vector<std::string> a_ids, b_ids;
-  const std::vector<Sample> a =
-      samples_of(a_history, resolve_run_argument(a_history, options.runs.at(0)), cases, a_ids);
-  const std::vector<Sample> b =
-      samples_of(b_history, resolve_run_argument(b_history, options.runs.at(1)), cases, b_ids);
-  const Comparison c = compare(a, b);
+  const std::vector<CaseResultSample> a = load_samples_from_history(
+      a_history, run_id_pattern_from_argument(a_history, options.runs.at(0)), cases, a_ids);
+  const std::vector<CaseResultSample> b = load_samples_from_history(
+      b_history, run_id_pattern_from_argument(b_history, options.runs.at(1)), cases, b_ids);
+  const RunSetComparison c = compare(a, b);
   std::vector<StoredRun> b_runs = b_history.stored_runs();
   std::erase_if(b_runs,
                 [&](const StoredRun& run) { return std::ranges::find(b_ids, run.id) == b_ids.end(); });
@@ -161,7 +168,7 @@ static int run_compare(const CompareOptions& options) {
     print(c, a_ids.size(), b_ids.size());
     for (const std::string& id : unfinished) fmt::print("run {} did not finish\n", id);
   }
-  if (c.in_both == 0) return 4;
+  if (c.common_case_count == 0) return 4;
   if (!c.new_failures.empty()) return 1;
   return unfinished.size() == b_ids.size() ? 4 : 0;
 }
@@ -172,12 +179,12 @@ int compare_command(Args& args) {
           "RUNS", options.runs,
           "The two sets of runs to compare, baseline first; each is a run directory, the ID of a stored run or an ID pattern")
       .required()
-      .takes(2, 2);
+      .value_count(2, 2);
   args.add("--case", options.patterns, "Compare only cases with this name; the wildcards * and ? are allowed")
-      .takes(1, 1);
-  add_history_option(args, options.results);
-  args.flag("--json", options.json, "Print JSON");
-  args.footer(
+      .value_count(1, 1);
+  add_history_dir_option(args, options.results);
+  args.add_flag("--json", options.json, "Print JSON");
+  args.set_help_footer(
       R"(Exit: 0 no new failure; 1 a case that never failed on the first side fails on the second; 4 the sides have
 no case in common, or there is no new failure but the second side did not finish.
 A change of a duration is shown with its 95 % Hodges-Lehmann confidence interval. That needs 4 measurements

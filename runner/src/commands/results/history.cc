@@ -25,13 +25,13 @@ namespace {
 struct HistoryOptions {
   std::vector<std::string> patterns;
   std::vector<std::string> runs;  ///< run directories to import
-  fs::path results = default_run_options().results;
+  fs::path results = default_run_options().results_dir;
   bool json = false;
 };
 
 using nlohmann::ordered_json;
 
-FailureRate rate_of(const std::vector<const StoredCase*>& results) {
+FailureRate stored_failure_rate(const std::vector<const StoredCase*>& results) {
   FailureRate out;
   for (const StoredCase* one : results) {
     if (!one->has_verdict()) continue;
@@ -47,7 +47,8 @@ struct IntervalHistory {
   int64_t violations = 0;  ///< measurements that were out of bounds or missing
 };
 
-std::map<std::string, IntervalHistory> intervals_of(const std::vector<const StoredCase*>& results) {
+std::map<std::string, IntervalHistory> interval_history_by_name(
+    const std::vector<const StoredCase*>& results) {
   std::map<std::string, IntervalHistory> out;
   for (const StoredCase* one : results)
     for (const Interval& i : one->intervals) {
@@ -60,8 +61,8 @@ std::map<std::string, IntervalHistory> intervals_of(const std::vector<const Stor
 }
 
 ordered_json json_of(const CaseKey& key, const std::vector<const StoredCase*>& results) {
-  const FailureRate rate = rate_of(results);
-  const Range range = wilson(rate.failed, rate.ran);
+  const FailureRate rate = stored_failure_rate(results);
+  const Range range = wilson_score_interval(rate.failed, rate.ran);
   ordered_json out{
       {"name", key.name},
       {"flavour", key.flavour},
@@ -73,14 +74,14 @@ ordered_json json_of(const CaseKey& key, const std::vector<const StoredCase*>& r
       {"runs", ordered_json::array()},
       {"intervals", ordered_json::array()}};
   for (const StoredCase* one : results)
-    out["runs"].push_back({{"run", one->run},
-                           {"started", one->started},
+    out["runs"].push_back({{"run", one->run_id},
+                           {"started", one->run_start_time},
                            {"kernel", one->kernel},
                            {"kernel_hash", one->kernel_hash},
                            {"verdict", one->verdict},
                            {"reason", one->reason},
                            {"seconds", to_seconds(one->duration)}});
-  for (const auto& [interval, m] : intervals_of(results))
+  for (const auto& [interval, m] : interval_history_by_name(results))
     out["intervals"].push_back(
         {{"name", interval},
          {"seconds", m.seconds},
@@ -91,14 +92,14 @@ ordered_json json_of(const CaseKey& key, const std::vector<const StoredCase*>& r
 
 void print_case_history(const CaseKey& key, const std::vector<const StoredCase*>& results) {
   constexpr size_t kMaxShown = 40;
-  fmt::print("{}: {}\n", label_of(key), text_of(rate_of(results)));
+  fmt::print("{}: {}\n", label_of(key), text_of(stored_failure_rate(results)));
   if (results.size() > kMaxShown)
     fmt::print("  {} older results are shown only with --json\n", results.size() - kMaxShown);
   for (size_t i = results.size() - std::min(results.size(), kMaxShown); i < results.size(); ++i)
-    fmt::print("  {}  {:<5} {:>8}  {}  {}{}\n", results[i]->started.substr(0, 16), results[i]->verdict,
-               human(results[i]->duration), results[i]->run, results[i]->kernel,
+    fmt::print("  {}  {:<5} {:>8}  {}  {}{}\n", results[i]->run_start_time.substr(0, 16), results[i]->verdict,
+               human(results[i]->duration), results[i]->run_id, results[i]->kernel,
                results[i]->failed() || results[i]->verdict == "skip" ? "  " + results[i]->reason : "");
-  const auto intervals = intervals_of(results);
+  const auto intervals = interval_history_by_name(results);
   if (!intervals.empty()) fmt::print("intervals\n");
   for (const auto& [interval, m] : intervals) {
     if (m.seconds.empty()) {
@@ -108,7 +109,7 @@ void print_case_history(const CaseKey& key, const std::vector<const StoredCase*>
     fmt::print(
         "  {}: median {:.2f} s, quartiles {:.2f} to {:.2f} s, range {:.2f} to {:.2f} s in {} measurements; allowed duration: {}{}\n",
         interval, median(m.seconds), quantile(m.seconds, 0.25), quantile(m.seconds, 0.75),
-        quantile(m.seconds, 0), quantile(m.seconds, 1), m.seconds.size(), bounds_of(*m.last),
+        quantile(m.seconds, 0), quantile(m.seconds, 1), m.seconds.size(), interval_bounds_text(*m.last),
         m.violations > 0 ? fmt::format("; {} out of bounds", m.violations) : "");
   }
 }
@@ -120,8 +121,8 @@ static int run_history(const HistoryOptions& options) {
   if (!options.runs.empty()) {
     int added = 0;
     for (const std::string& dir : options.runs) {
-      std::string reason = no_ordinary_run(dir);
-      if (reason.empty() && is_merge_part(dir))
+      std::string reason = not_comparable_reason(dir);
+      if (reason.empty() && is_shard_or_already_merged(dir))
         reason = "it is part of a merged run, which is stored instead (o2lab merge)";
       bool is_new = false;
       try {
@@ -159,7 +160,7 @@ static int run_history(const HistoryOptions& options) {
     fmt::print(
         stderr,
         "o2lab: the history has no results for a case with this name: `{} history --import results/*` imports runs that are not in the history yet\n",
-        typed_program());
+        invoked_program_name());
     return 4;
   }
   const bool one_case = by_key.begin()->first.name == by_key.rbegin()->first.name;
@@ -167,7 +168,7 @@ static int run_history(const HistoryOptions& options) {
     if (one_case)
       print_case_history(key, all);
     else
-      fmt::print("{:<60} {}\n", label_of(key), text_of(rate_of(all)));
+      fmt::print("{:<60} {}\n", label_of(key), text_of(stored_failure_rate(all)));
   }
   return 0;
 }
@@ -179,9 +180,9 @@ int history_command(Args& args) {
   args.add(
           "--import", options.runs,
           "Import these run directories first; new runs are stored automatically, and no run is stored twice")
-      .takes(1, -1);
-  add_history_option(args, options.results);
-  args.flag("--json", options.json, "Print JSON");
+      .value_count(1, -1);
+  add_history_dir_option(args, options.results);
+  args.add_flag("--json", options.json, "Print JSON");
   if (!args.parse()) return 0;
   return run_history(options);
 }

@@ -27,7 +27,7 @@ std::string cell_svg(const Matrix& matrix, const MatrixRow& row, size_t i, doubl
                   !error.empty()        ? " (unexpected: " + error + ")"
                   : cell.reason.empty() ? ""
                                         : " (" + cell.reason + ")");
-  std::string out = fmt::format("<g><title>{}</title>", html(one_line(title, 300)));
+  std::string out = fmt::format("<g><title>{}</title>", escape_html(to_truncated_line(title, 300)));
   if (cell.state == MatrixCell::State::skip)
     // Draw only a small dot, because most cells of a quick run are skipped.
     return out + fmt::format(R"(<circle class="step" cx="{:.0f}" cy="{:.0f}" r="1.5"/></g>)",
@@ -39,7 +39,7 @@ std::string cell_svg(const Matrix& matrix, const MatrixRow& row, size_t i, doubl
   out += fmt::format(R"(<text class="mark" x="{:.0f}" y="{:.0f}">{}</text></g>)", x + kCellWidth / 2, y + 14,
                      name_of(cell.state));
   if (cell.folder.empty()) return out;
-  return fmt::format("<a href=\"{}/\">{}</a>", href(cell.folder), out);
+  return fmt::format("<a href=\"{}/\">{}</a>", percent_encode_path(cell.folder), out);
 }
 
 /// Returns the column headers. They are drawn above and below the table, because it is taller than a screen.
@@ -48,7 +48,7 @@ std::string column_headers_svg(const Matrix& matrix, double left, double y) {
   for (size_t i = 0; i < matrix.prefixes.size(); ++i)
     out += fmt::format(R"(<text class="mark head" x="{:.0f}" y="{:.0f}">{}<title>{}</title></text>)",
                        left + kCellWidth * (static_cast<double>(i) + 0.5), y + 16,
-                       html(matrix.prefixes[i].part), html(matrix.prefixes[i].title));
+                       escape_html(matrix.prefixes[i].part), escape_html(matrix.prefixes[i].title));
   return out;
 }
 
@@ -85,7 +85,7 @@ std::string matrix_svg(const Matrix& matrix) {
     }
     rows += fmt::format(
         R"(<text x="0" y="{0:.0f}">{1}</text><text class="before" x="{2:.0f}" y="{0:.0f}">{3}</text>)",
-        y + 14, html(row.name), left - 8, html(remark_of(matrix, row)));
+        y + 14, escape_html(row.name), left - 8, escape_html(remark_of(matrix, row)));
     for (size_t i = 0; i < row.cells.size(); ++i)
       rows += cell_svg(matrix, row, i, left + kCellWidth * static_cast<double>(i), y) + "\n";
     y += kRowHeight;
@@ -103,7 +103,7 @@ std::string matrix_html(const Matrix& matrix) {
   const std::vector<std::string> error = cell_errors(matrix);
   if (!error.empty()) {
     out += "<ul>";
-    for (const std::string& text : error) out += "<li class=\"late\">" + html(text) + "</li>";
+    for (const std::string& text : error) out += "<li class=\"late\">" + escape_html(text) + "</li>";
     out += "</ul>\n";
   }
   out += "<dl class=\"facts\">\n";
@@ -112,10 +112,11 @@ std::string matrix_html(const Matrix& matrix) {
     std::vector<std::string> fixed_cases;
     for (const MatrixRow& row : matrix.rows)
       if (i > 0 && first_passing_part(row) == i) fixed_cases.push_back(row.name);
-    out += fmt::format(
-        "<dt>{}</dt><dd>{}{}{}</dd>\n", html(prefix.part), html(prefix.title),
-        prefix.patches.empty() ? "" : fmt::format(" (patches: {})", prefix.patches.size()),
-        fixed_cases.empty() ? "" : "<br>fixes: " + html(fmt::format("{}", fmt::join(fixed_cases, ", "))));
+    out += fmt::format("<dt>{}</dt><dd>{}{}{}</dd>\n", escape_html(prefix.part), escape_html(prefix.title),
+                       prefix.patches.empty() ? "" : fmt::format(" (patches: {})", prefix.patches.size()),
+                       fixed_cases.empty()
+                           ? ""
+                           : "<br>fixes: " + escape_html(fmt::format("{}", fmt::join(fixed_cases, ", "))));
   }
   return out + "</dl>\n";
 }

@@ -32,7 +32,7 @@ std::vector<ModulePrefix> load_common_prefixes(const fs::path& repository,
   for (const std::string& flavour : flavours) {
     const fs::path dir = KernelRef(flavour).with_prefixes().dir(repository);
     const std::vector<ModulePrefix> prefixes =
-        load_prefixes(dir, "run `kernel-config/build.sh --prefixes` with KERNEL=" + flavour);
+        load_module_prefixes(dir, "run `kernel-config/build.sh --prefixes` with KERNEL=" + flavour);
     if (first.empty()) first = prefixes;
     if (prefixes.size() != first.size())
       fail(ErrorKind::environment, "{}: {} prefixes, the other kernels have {}: was the series changed?",
@@ -44,18 +44,18 @@ std::vector<ModulePrefix> load_common_prefixes(const fs::path& repository,
 }  // namespace
 
 static int run_series(const SeriesOptions& options, const StopFd& stop) {
-  refuse_gtest_choice("o2lab series");
-  refuse_unknown(options.patterns);
-  Rounds::Cases cases = wanted_cases(options);
+  reject_gtest_selection("o2lab series");
+  reject_unknown_patterns(options.patterns);
+  Rounds::Cases cases = cases_selected_by(options);
   // A case that chooses the kernels of its nodes says nothing about the prefixes.
   std::erase_if(cases, [](const RegisteredCase* one) { return !one->spec.kernels.empty(); });
   std::set<std::string> flavours;
-  for (const RegisteredCase* one : cases) flavours.insert(flavour_in(one->spec, options.run.flavour));
+  for (const RegisteredCase* one : cases) flavours.insert(effective_flavour(one->spec, options.run.flavour));
 
   const fs::path& repository = options.run.repository;
   const KernelBuilder builder(repository, stop);
   check_part_names(options.at, builder.list_parts(options.series));
-  make_ready(options.run, stop);
+  prepare_run(options.run, stop);
   const TimePoint started = Clock::now();
   for (const std::string& flavour : flavours)
     builder.build_prefixes(flavour, options.series, options.progress_stream());
@@ -68,7 +68,7 @@ static int run_series(const SeriesOptions& options, const StopFd& stop) {
 
   SeriesStrategy strategy(options, cases, prefixes, std::move(builds));
   RunOptions run_options = options.run;
-  run_options.shrink = 0;
+  run_options.max_shrink_tries = 0;
   run_options.flavour =
       KernelRef(flavours.contains(options.run.flavour) ? options.run.flavour : *flavours.begin())
           .with_prefixes()
@@ -86,16 +86,16 @@ static void add_series_options(Args& args, SeriesOptions& options) {
   args.add("--at", options.at,
            "Run only the prefixes that end with these parts (\"none\": no part); may be repeated")
       .repeatable();
-  args.flag(
+  args.add_flag(
       "--edges", options.edges,
       "Run each case only around the part that should fix it and with the whole series; quick, and enough while you work on one patch");
   args.add("--jobs", options.jobs, "Run N cases in parallel, each on its own nodes")
-      .from(1, 16)
+      .in_range(1, 16)
       .shows_default();
-  args.flag("--fresh", options.fresh, "Reboot the nodes for every cell instead of swapping modules");
+  args.add_flag("--fresh", options.fresh, "Reboot the nodes for every cell instead of swapping modules");
   args.add("--seed", options.run.seed, "Random seed; default: from the clock");
-  args.flag("--json", options.json, "Print the matrix as JSON on stdout; everything else goes to stderr");
-  args.footer(
+  args.add_flag("--json", options.json, "Print the matrix as JSON on stdout; everything else goes to stderr");
+  args.set_help_footer(
       R"help(Lines of the form "# part NAME: TITLE" group the patches of a series file into parts. Without such lines, each
 patch is a part. A prefix is the series up to the end of a part; the first prefix, "none", has no patch.
 All prefixes share one vmlinux. For each prefix, o2lab builds the modules, swaps them into the running nodes,
@@ -119,9 +119,9 @@ int series_command(Args& args) {
   add_run_options(args, options.run);
   add_series_options(args, options);
   if (!args.parse()) return 0;
-  choose_cases(options, options.run);
-  settle(options.run, args.line());
-  return supervised([&](const StopFd& stop) { return run_series(options, stop); });
+  load_and_select_cases(options, options.run);
+  normalize_run_options(options.run, args.command_line());
+  return run_supervised([&](const StopFd& stop) { return run_series(options, stop); });
 }
 
 }  // namespace o2lab

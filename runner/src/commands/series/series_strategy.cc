@@ -23,7 +23,7 @@ SeriesStrategy::SeriesStrategy(const SeriesOptions& options, const Rounds::Cases
   matrix_.prefixes = std::move(prefixes);
   Rounds::Cases with_cells;
   for (const RegisteredCase* one : cases) {
-    const std::string& flavour = flavour_in(one->spec, options_.run.flavour);
+    const std::string& flavour = effective_flavour(one->spec, options_.run.flavour);
     MatrixRow row{
         one->full_name(), flavour, tested_part(builds_.at(flavour), one->spec), one->spec.from_part, {}};
     rows_.push_back({one->spec.name});
@@ -35,8 +35,8 @@ SeriesStrategy::SeriesStrategy(const SeriesOptions& options, const Rounds::Cases
     if (!rows_.back().pending.empty()) with_cells.push_back(one);
     matrix_.rows.push_back(std::move(row));
   }
-  const auto expected = [this, duration_of = durations_by_name(last_durations(options_.run.results))](
-                            const RegisteredCase& one) {
+  const auto expected = [this, duration_of = durations_by_name(latest_case_durations(
+                                   options_.run.results_dir))](const RegisteredCase& one) {
     return duration_of(one) * std::ssize(rows_[index_of(one.full_name())].pending);
   };
   order_.emplace(with_cells, Rounds::Options{.workers = options_.jobs, .expected_duration = expected});
@@ -116,13 +116,13 @@ Strategy::Conclusion SeriesStrategy::conclude(WorkerPool& pool) {
   std::ranges::stable_sort(results, {}, [this](const CaseResult& one) {
     return index_of(one.suite + "." + one.name.substr(0, one.name.rfind('/')));
   });
-  const Counts counts = count(results);
+  const VerdictCounts counts = count_results(results);
   const std::string json = json_text(matrix_json(matrix_), 2) + "\n";
   if (options_.json) fmt::print("{}", json);
   const bool unexpected = !cell_errors(matrix_).empty() || counts.failed > 0;
   // Replace the per-case kernel lines by one line per flavour, because the matrix shows the prefix of each
   // cell.
-  SetupLines setup = setup_lines(pool.result());
+  RunSetupDescription setup = describe_run_setup(pool.result());
   setup.kernels.clear();
   for (const auto& [flavour, build] : builds_)
     setup.kernels.push_back({kernel_label(flavour, describe(build)), ""});
@@ -132,7 +132,7 @@ Strategy::Conclusion SeriesStrategy::conclude(WorkerPool& pool) {
           .files = {{"matrix.json", json}},
           .html_section = matrix_html(matrix_),
           .print_summary = false,
-          .text = fmt::format("\n{}{}run       {}\n{}\n", matrix_text(matrix_), setup_summary(setup),
+          .text = fmt::format("\n{}{}run       {}\n{}\n", matrix_text(matrix_), run_setup_summary_text(setup),
                               (pool.run_dir() / "index.html").native(), summary_line(counts)),
           .out = progress_};
 }

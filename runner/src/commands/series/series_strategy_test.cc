@@ -13,7 +13,7 @@ using testing::ElementsAre;
 class SeriesStrategyTest : public StrategyTest {
  protected:
   SeriesStrategyTest() {
-    options_.run.repository = options_.run.results = dir_.path();
+    options_.run.repository = options_.run.results_dir = dir_.path();
     options_.run.flavour = "lab";
     fixed_.spec.part = "02";
   }

@@ -18,15 +18,17 @@ using testing::StartsWith;
 using Step = PatchTrial::Step;
 
 /// Simulates the case A.a together with a case that always passes.
-Played simulate_results(const std::function<CaseResult(const PatchTrial&)>& outcome_of, uint64_t seed = 0) {
+SimulatedTry simulate_results(const std::function<CaseResult(const PatchTrial&)>& outcome_of,
+                              uint64_t seed = 0) {
   return {{{.seed = seed}, {"A.a", "B.b"}},
           [&](const PatchTrial& trial) {
-            return TrialResults{trial.test == "A.a" ? outcome_of(trial) : recorded("B.b")};
+            return TrialResults{trial.case_name == "A.a" ? outcome_of(trial) : recorded("B.b")};
           },
           1};
 }
 
-Played simulate(const std::function<void(const PatchTrial&, CaseRecord&)>& outcome_of, uint64_t seed = 0) {
+SimulatedTry simulate(const std::function<void(const PatchTrial&, CaseRecord&)>& outcome_of,
+                      uint64_t seed = 0) {
   return simulate_results(
       [&](const PatchTrial& trial) {
         return recorded("A.a", [&](CaseRecord& record) { outcome_of(trial, record); });
@@ -34,24 +36,24 @@ Played simulate(const std::function<void(const PatchTrial&, CaseRecord&)>& outco
       seed);
 }
 
-std::string text_of(const PatchAnswer& answer) {
-  std::string text = answer_text(answer);
+std::string text_of(const PatchTestResult& answer) {
+  std::string text = format_patch_summary(answer);
   std::ranges::replace(text, '\n', ' ');
   text.erase(std::unique(text.begin(), text.end(), [](char a, char b) { return a == ' ' && b == ' '; }),
              text.end());
   return text;
 }
 
-void expect_reported(const Played& simulation, int code, const std::string& finding) {
-  EXPECT_EQ(exit_code(simulation.verdict()), code) << answer_text(simulation.answer);
+void expect_reported(const SimulatedTry& simulation, int code, const std::string& finding) {
+  EXPECT_EQ(exit_code(simulation.verdict()), code) << format_patch_summary(simulation.answer);
   EXPECT_THAT(text_of(simulation.answer), HasSubstr(finding));
-  EXPECT_THAT(answer_json(simulation.answer).at("seen_only_with").dump(), HasSubstr(finding));
+  EXPECT_THAT(patch_result_json(simulation.answer).at("seen_only_with").dump(), HasSubstr(finding));
 }
 
 TEST(Difference, BaseFindingDoesNotHideANewFinding) {
-  const Played simulation = simulate([](const PatchTrial& trial, CaseRecord& record) {
+  const SimulatedTry simulation = simulate([](const PatchTrial& trial, CaseRecord& record) {
     record_warning(record);
-    if (trial.patches == 0) return;
+    if (trial.applied_patch_count == 0) return;
     record_kasan(record);
     record_audit(record, "acknowledged_writes_present", "record 9 is lost");
   });
@@ -61,23 +63,24 @@ TEST(Difference, BaseFindingDoesNotHideANewFinding) {
 
 TEST(Difference, FailureWhileRepeatingAnApparentFixIsARegression) {
   expect_reported(simulate([](const PatchTrial& trial, CaseRecord& record) {
-                    if (trial.step == Step::look && trial.patches == 0) record_timeout(record);
-                    if (trial.step == Step::repeat && trial.patches > 0) record_kasan(record);
+                    if (trial.step == Step::first_run && trial.applied_patch_count == 0)
+                      record_timeout(record);
+                    if (trial.step == Step::repeat && trial.applied_patch_count > 0) record_kasan(record);
                   }),
                   1, "KASAN");
 }
 
 TEST(Difference, DifferenceThatReversesInRepetitionsIsARegression) {
-  const Played simulation = simulate([](const PatchTrial& trial, CaseRecord& record) {
-    if ((trial.step == Step::look) == (trial.patches == 0)) record_timeout(record);
+  const SimulatedTry simulation = simulate([](const PatchTrial& trial, CaseRecord& record) {
+    if ((trial.step == Step::first_run) == (trial.applied_patch_count == 0)) record_timeout(record);
   });
   EXPECT_EQ(simulation.verdict(), PatchVerdict::breaks);
 }
 
 TEST(Difference, AFixWithOneKernelReportIsInconclusive) {
-  const Played simulation = simulate([](const PatchTrial& trial, CaseRecord& record) {
-    if (trial.patches == 0) record_timeout(record);
-    if (trial.patches > 0 && trial.repetition == 2) record_kasan(record);
+  const SimulatedTry simulation = simulate([](const PatchTrial& trial, CaseRecord& record) {
+    if (trial.applied_patch_count == 0) record_timeout(record);
+    if (trial.applied_patch_count > 0 && trial.repetition == 2) record_kasan(record);
   });
   expect_reported(simulation, 4, "KASAN");
   EXPECT_THAT(text_of(simulation.answer), HasSubstr("fixed: A.a"));
@@ -88,9 +91,9 @@ TEST(Difference, NewKernelReportNeverExitsWithZero) {
   int saw_it = 0;
   for (uint64_t seed = 0; seed < 40; ++seed) {
     bool seen = false;
-    const Played simulation = simulate(
+    const SimulatedTry simulation = simulate(
         [&](const PatchTrial& trial, CaseRecord& record) {
-          if (trial.patches > 0 && random() % 10 < 3) {
+          if (trial.applied_patch_count > 0 && random() % 10 < 3) {
             record_kasan(record);
             seen = true;
           } else if (random() % 5 == 0) {
@@ -108,7 +111,8 @@ TEST(Difference, NewKernelReportNeverExitsWithZero) {
 
 TEST(Difference, DifferentErrorOnTheSameScriptLineIsReported) {
   expect_reported(simulate([](const PatchTrial& trial, CaseRecord& record) {
-                    record_script_failure(record, 7, trial.patches > 0 ? "Input/output error" : "got: 1");
+                    record_script_failure(record, 7,
+                                          trial.applied_patch_count > 0 ? "Input/output error" : "got: 1");
                   }),
                   4, "Input/output error");
 }
@@ -116,7 +120,7 @@ TEST(Difference, DifferentErrorOnTheSameScriptLineIsReported) {
 TEST(Difference, APartialFixIsNotBlamedForALaterFailure) {
   const auto fails_at = [](int with_patch) {
     return simulate([&](const PatchTrial& trial, CaseRecord& record) {
-      record_script_failure(record, trial.patches > 0 ? with_patch : 3, "wrong");
+      record_script_failure(record, trial.applied_patch_count > 0 ? with_patch : 3, "wrong");
     });
   };
   EXPECT_THAT(text_of(fails_at(7).answer), StartsWith("Inconclusive: A.a fails later"));
@@ -125,8 +129,9 @@ TEST(Difference, APartialFixIsNotBlamedForALaterFailure) {
 
 TEST(Difference, AuditFailureIsARegressionUnlessTheBaseSkipsTheAudit) {
   for (const auto outcome : {AuditResult::Outcome::skip, AuditResult::Outcome::pass}) {
-    const Played simulation = simulate([&](const PatchTrial& trial, CaseRecord& record) {
-      if (trial.patches > 0) return record_audit(record, "deleted_files_gone", "inode 9 keeps its space");
+    const SimulatedTry simulation = simulate([&](const PatchTrial& trial, CaseRecord& record) {
+      if (trial.applied_patch_count > 0)
+        return record_audit(record, "deleted_files_gone", "inode 9 keeps its space");
       record_timeout(record);
       record.audit({.name = "deleted_files_gone", .outcome = outcome, .looked_at = "", .findings = {}});
     });
@@ -136,7 +141,7 @@ TEST(Difference, AuditFailureIsARegressionUnlessTheBaseSkipsTheAudit) {
 
 TEST(Difference, ATextThatVariesOnBothSidesIsChance) {
   char name = 'g';
-  const Played simulation = simulate([&](const PatchTrial&, CaseRecord& record) {
+  const SimulatedTry simulation = simulate([&](const PatchTrial&, CaseRecord& record) {
     record_script_failure(record, 7, std::string(5, name++));
   });
   EXPECT_EQ(simulation.verdict(), PatchVerdict::no_difference);
@@ -145,23 +150,24 @@ TEST(Difference, ATextThatVariesOnBothSidesIsChance) {
 
 TEST(Difference, DifferentTimeoutWithAVaryingTextIsNotChance) {
   char name = 'a';
-  const Played simulation = simulate([&](const PatchTrial& trial, CaseRecord& record) {
-    record.fail(
-        FailureClass::timeout,
-        (trial.patches > 0 ? "waited for umount of dir_" : "waited for file_") + std::string(1, name++));
+  const SimulatedTry simulation = simulate([&](const PatchTrial& trial, CaseRecord& record) {
+    record.fail(FailureClass::timeout,
+                (trial.applied_patch_count > 0 ? "waited for umount of dir_" : "waited for file_") +
+                    std::string(1, name++));
   });
-  EXPECT_EQ(simulation.verdict(), PatchVerdict::cannot_tell);
+  EXPECT_EQ(simulation.verdict(), PatchVerdict::inconclusive);
 }
 
 TEST(Difference, SeveralFindingsInOneRunDoNotCountAsAVaryingText) {
   expect_reported(simulate([](const PatchTrial& trial, CaseRecord& record) {
-                    record_audit(
-                        record, "fsck_clean",
-                        trial.patches > 0 ? "[DUP_CLUSTERS_CLONE] a\n" : "[A_A] a\n[B_B] b\n[C_C] c\n");
+                    record_audit(record, "fsck_clean",
+                                 trial.applied_patch_count > 0 ? "[DUP_CLUSTERS_CLONE] a\n"
+                                                               : "[A_A] a\n[B_B] b\n[C_C] c\n");
                   }),
                   1, "DUP_CLUSTERS_CLONE");
   expect_reported(simulate([](const PatchTrial& trial, CaseRecord& record) {
-                    if (trial.patches > 0) return record.fail(FailureClass::kernel, "stale record");
+                    if (trial.applied_patch_count > 0)
+                      return record.fail(FailureClass::kernel, "stale record");
                     for (const char* text : {"stale a", "stale b", "stale c"})
                       record.fail(FailureClass::kernel, text);
                   }),
@@ -169,17 +175,18 @@ TEST(Difference, SeveralFindingsInOneRunDoNotCountAsAVaryingText) {
 }
 
 TEST(Difference, AFixOfARacyFailureIsNotBlamedForTheNextOne) {
-  const Played simulation = simulate([](const PatchTrial& trial, CaseRecord& record) {
-    record_script_failure(record, trial.patches > 0 || trial.repetition % 4 == 3 ? 7 : 3, "wrong");
+  const SimulatedTry simulation = simulate([](const PatchTrial& trial, CaseRecord& record) {
+    record_script_failure(record, trial.applied_patch_count > 0 || trial.repetition % 4 == 3 ? 7 : 3,
+                          "wrong");
   });
   EXPECT_THAT(text_of(simulation.answer), StartsWith("Inconclusive: A.a fails later"));
 }
 
 TEST(Difference, NewTextFromAnAuditThatAlsoFailsOnTheBaseIsInconclusive) {
   expect_reported(simulate([](const PatchTrial& trial, CaseRecord& record) {
-                    record_audit(
-                        record, "fsck_clean",
-                        trial.patches > 0 ? "fsck.gfs2 -n: bad leaf" : "fsck.gfs2 -y: bad leaf\nbad link");
+                    record_audit(record, "fsck_clean",
+                                 trial.applied_patch_count > 0 ? "fsck.gfs2 -n: bad leaf"
+                                                               : "fsck.gfs2 -y: bad leaf\nbad link");
                   }),
                   4, "bad leaf");
 }
@@ -187,7 +194,8 @@ TEST(Difference, NewTextFromAnAuditThatAlsoFailsOnTheBaseIsInconclusive) {
 TEST(Difference, ARetriedAttemptIsReported) {
   const auto retried = [](const Recording& what) {
     return simulate_results([&](const PatchTrial& trial) {
-      return trial.patches > 0 && trial.step == Step::look ? passed_after("A.a", what) : recorded("A.a");
+      return trial.applied_patch_count > 0 && trial.step == Step::first_run ? passed_after("A.a", what)
+                                                                            : recorded("A.a");
     });
   };
   expect_reported(retried(record_hung_task), 4, "hung task");
@@ -196,23 +204,24 @@ TEST(Difference, ARetriedAttemptIsReported) {
 
 TEST(Difference, RetriedAttemptOnTheBaseDoesNotExcuseAFailure) {
   expect_reported(simulate_results([](const PatchTrial& trial) {
-                    return trial.patches > 0 ? recorded("A.a", record_hung_task)
-                                             : passed_after("A.a", record_hung_task);
+                    return trial.applied_patch_count > 0 ? recorded("A.a", record_hung_task)
+                                                         : passed_after("A.a", record_hung_task);
                   }),
                   1, "hung task");
 }
 
 TEST(Difference, AFindingIsReportedThoughTheBaseHasNoVerdict) {
   expect_reported(simulate_results([](const PatchTrial& trial) {
-                    CaseResult result = recorded("A.a", trial.patches > 0 ? record_kasan : record_timeout);
-                    if (trial.patches == 0) result.verdict = Verdict::error;
+                    CaseResult result =
+                        recorded("A.a", trial.applied_patch_count > 0 ? record_kasan : record_timeout);
+                    if (trial.applied_patch_count == 0) result.verdict = Verdict::error;
                     return result;
                   }),
                   3, "KASAN");
 }
 
 TEST(Difference, IfNoCasePassesItIsInconclusive) {
-  const Played simulation({{}, {"A.a"}}, [](const PatchTrial&) {
+  const SimulatedTry simulation({{}, {"A.a"}}, [](const PatchTrial&) {
     return TrialResults{
         recorded("A.a", [](CaseRecord& record) { record_script_failure(record, 2, "nod1: not found"); })};
   });
@@ -222,21 +231,22 @@ TEST(Difference, IfNoCasePassesItIsInconclusive) {
 }
 
 TEST(Difference, QuotesTheRepetitionsRatherThanTheRunWithKprobes) {
-  const Played simulation = simulate([](const PatchTrial& trial, CaseRecord& record) {
-    if (trial.patches > 0 && trial.step == Step::look)
+  const SimulatedTry simulation = simulate([](const PatchTrial& trial, CaseRecord& record) {
+    if (trial.applied_patch_count > 0 && trial.step == Step::first_run)
       record_report(record, ReportKind::oops, "page fault in insn_get_modrm");
-    if (trial.patches > 0 && trial.step == Step::repeat) record_script_failure(record, 1, "modprobe failed");
+    if (trial.applied_patch_count > 0 && trial.step == Step::repeat)
+      record_script_failure(record, 1, "modprobe failed");
   });
   EXPECT_THAT(text_of(simulation.answer), StartsWith("It breaks A.a: modprobe failed"));
 }
 
 TEST(Difference, CaseWithAnAdditionalFindingGetsItsOwnRepetitions) {
-  const Played simulation(
+  const SimulatedTry simulation(
       {{.keep_going = true}, {"A.a", "B.b"}},
       [](const PatchTrial& trial) {
-        return TrialResults{recorded(trial.test, [&](CaseRecord& record) {
-          if (trial.patches > 0) record_warning(record);
-          if (trial.patches > 0 && trial.test == "B.b") record_kasan(record);
+        return TrialResults{recorded(trial.case_name, [&](CaseRecord& record) {
+          if (trial.applied_patch_count > 0) record_warning(record);
+          if (trial.applied_patch_count > 0 && trial.case_name == "B.b") record_kasan(record);
         })};
       },
       1);
@@ -244,41 +254,42 @@ TEST(Difference, CaseWithAnAdditionalFindingGetsItsOwnRepetitions) {
 }
 
 TEST(PatchProgress, ShowsSidePairAndRemainingTime) {
-  PatchTrials trials({}, {"A.a"});
+  PatchTrialScheduler trials({}, {"A.a"});
   PatchProgress progress(trials, 1, {{"A.a", "", 30s}}, 1);
   std::vector<std::string> lines;
   for (int i = 0; i < 6; ++i) {
-    const PatchTrial trial = trials.next().value();
-    CaseResult result = recorded("A.a", trial.patches > 0 ? record_kasan : Recording());
+    const PatchTrial trial = trials.start_next_trial().value();
+    CaseResult result = recorded("A.a", trial.applied_patch_count > 0 ? record_kasan : Recording());
     result.host_time = 30s;
-    trials.take(trial, {result});
-    lines.push_back(progress.lines_after(trial, result));
+    trials.add_result(trial, {result});
+    lines.push_back(progress.format_finished_trial(trial, result));
   }
   EXPECT_THAT(lines[0], HasSubstr("A.a (with the patch): fail after 30.00 s; about 30 s left\n       KASAN"));
   EXPECT_THAT(lines[1],
               HasSubstr("about 5 min left\no2lab: preliminary: A.a fails only with the patch: KASAN"));
   EXPECT_THAT(lines[5], HasSubstr(" the patch, pair 2 of 5): "));
   EXPECT_THAT(lines[5], Not(HasSubstr("preliminary")));
-  PatchAnswer answer;
-  answer.posting.titles = {"a patch"};
+  PatchTestResult answer;
+  answer.posted_patches.titles = {"a patch"};
   answer.findings = trials.findings();
   answer.interrupted = true;
   EXPECT_THAT(text_of(answer), HasSubstr("3 of 3 times with the patch, 0 of 3 without: KASAN"));
   EXPECT_THAT(text_of(answer), HasSubstr("about 3 pairs more, 3 minutes on this host."));
-  EXPECT_EQ(answer_json(answer).at("exit"), 130);
+  EXPECT_EQ(patch_result_json(answer).at("exit"), 130);
 }
 
 TEST(PatchProgress, ARareSecondFindingDoesNotLengthenThePlan) {
-  PatchTrials trials({}, {"A.a"});
+  PatchTrialScheduler trials({}, {"A.a"});
   for (int i = 0; i < 8; ++i) {
-    const PatchTrial trial = trials.next().value();
-    trials.take(trial, {recorded("A.a", [&](CaseRecord& record) {
-                  if (trial.patches == 0) return;
-                  record_script_failure(record, 3, "no such file");
-                  if (trial.repetition >= 2) record_audit(record, "same_content_on_every_node", "differs");
-                })});
+    const PatchTrial trial = trials.start_next_trial().value();
+    trials.add_result(trial, {recorded("A.a", [&](CaseRecord& record) {
+                        if (trial.applied_patch_count == 0) return;
+                        record_script_failure(record, 3, "no such file");
+                        if (trial.repetition >= 2)
+                          record_audit(record, "same_content_on_every_node", "differs");
+                      })});
   }
-  EXPECT_EQ(trials.planned_pairs("A.a"), 5U);
+  EXPECT_EQ(trials.estimated_run_pairs("A.a"), 5U);
 }
 
 }  // namespace o2lab::difference_test

@@ -13,17 +13,17 @@ namespace o2lab {
 
 namespace {
 
-int no_debug_file(Dwfl_Module*, void**, const char*, Dwarf_Addr, const char*, const char*, GElf_Word,
-                  char**) {
+int skip_separate_debuginfo(Dwfl_Module*, void**, const char*, Dwarf_Addr, const char*, const char*,
+                            GElf_Word, char**) {
   return -1;
 }
 
-const Dwfl_Callbacks kDwflCallbacks = {dwfl_build_id_find_elf, no_debug_file, dwfl_offline_section_address,
-                                       nullptr};
+const Dwfl_Callbacks kDwflCallbacks = {dwfl_build_id_find_elf, skip_separate_debuginfo,
+                                       dwfl_offline_section_address, nullptr};
 
-class ModuleLines {
+class ModuleLineTable {
  public:
-  explicit ModuleLines(const fs::path& path)
+  explicit ModuleLineTable(const fs::path& path)
       : dwfl_(dwfl_begin(&kDwflCallbacks), &dwfl_end), name_(path.stem()) {
     std::replace(name_.begin(), name_.end(), '-', '_');
     module_ = dwfl_report_offline(dwfl_.get(), "", path.c_str(), -1);
@@ -39,7 +39,7 @@ class ModuleLines {
     }
   }
 
-  void add_places(const std::set<FileLine>& lines, LinePlaces& out) const {
+  void add_places(const std::set<FileLine>& lines, LineAddresses& out) const {
     std::set<std::string> files;
     for (const FileLine& line : lines) files.insert(line.first);
     Dwarf_Addr bias = 0;
@@ -114,10 +114,10 @@ class ModuleLines {
 
 }  // namespace
 
-LinePlaces places_of(const fs::path& modules, const std::set<FileLine>& lines) {
-  LinePlaces out;
+LineAddresses find_line_addresses(const fs::path& modules, const std::set<FileLine>& lines) {
+  LineAddresses out;
   for (const fs::directory_entry& entry : fs::recursive_directory_iterator(modules))
-    if (entry.path().extension() == ".ko") ModuleLines(entry.path()).add_places(lines, out);
+    if (entry.path().extension() == ".ko") ModuleLineTable(entry.path()).add_places(lines, out);
   return out;
 }
 

@@ -27,7 +27,7 @@ namespace {
 //
 // The kernel validates a probe only while its module is loaded, so the script loads the modules temporarily.
 // The probes are re-armed when a module is loaded again.
-constexpr const char* kSetProbes = R"(cd /sys/kernel/tracing || exit 0
+constexpr const char* kKprobeSetupScript = R"(cd /sys/kernel/tracing || exit 0
 if [ ! -e /run/o2line ]; then
   modprobe -a {modules}
   n=0
@@ -50,7 +50,7 @@ sed -n 's/^ *o2line_\([0-9]*\)  *[1-9].*/hit \1/p' kprobe_profile
 
 }  // namespace
 
-std::set<FileLine> LineProbes::wanted(const std::vector<ChangedLine>& lines) {
+std::set<FileLine> LineProbes::lines_to_locate(const std::vector<ChangedLine>& lines) {
   std::set<FileLine> out;
   for (const ChangedLine& one : lines)
     for (const int line : {one.line, one.statement, one.entry, one.head})
@@ -58,34 +58,34 @@ std::set<FileLine> LineProbes::wanted(const std::vector<ChangedLine>& lines) {
   return out;
 }
 
-LineProbes::LineProbes(std::vector<ChangedLine> lines, LinePlaces places)
-    : lines_(std::move(lines)), places_(std::move(places)) {
-  for (const ChangedLine& one : lines_)
-    if (const auto inlined = places_.find({one.file, one.head}); inlined != places_.end())
-      places_[{one.file, one.entry}].insert(inlined->second.begin(), inlined->second.end());
+LineProbes::LineProbes(std::vector<ChangedLine> lines, LineAddresses places)
+    : changed_lines_(std::move(lines)), line_addresses_(std::move(places)) {
+  for (const ChangedLine& one : changed_lines_)
+    if (const auto inlined = line_addresses_.find({one.file, one.head}); inlined != line_addresses_.end())
+      line_addresses_[{one.file, one.entry}].insert(inlined->second.begin(), inlined->second.end());
   // The kprobes are limited to kMaxProbes, so they are assigned by priority. Lines with few addresses come
   // first, so that a heavily inlined line does not use up all probes. Among these, function entries come
   // first, because an entry without a hit proves that no line of the function ran.
   std::vector<const std::set<std::string>*> place_sets;
   for (const bool entries : {true, false})
-    for (const ChangedLine& one : lines_)
-      if (const auto at = places_.find(entries ? FileLine{one.file, one.entry} : probed_line(one));
-          at != places_.end())
+    for (const ChangedLine& one : changed_lines_)
+      if (const auto at = line_addresses_.find(entries ? FileLine{one.file, one.entry} : line_to_probe(one));
+          at != line_addresses_.end())
         place_sets.push_back(&at->second);
   std::stable_sort(place_sets.begin(), place_sets.end(),
                    [](auto* a, auto* b) { return a->size() < b->size(); });
   for (const std::set<std::string>* place_set : place_sets)
     for (const std::string& place : *place_set)
-      if (!place.empty() && probe_numbers_.size() < kMostProbes) probe_numbers_.emplace(place, 0);
+      if (!place.empty() && probe_numbers_.size() < kMaxProbes) probe_numbers_.emplace(place, 0);
   size_t next = 0;
   for (auto& [place, number] : probe_numbers_) number = next++;
 }
 
-FileLine LineProbes::probed_line(const ChangedLine& line) const {
-  return {line.file, places_.contains({line.file, line.line}) ? line.line : line.statement};
+FileLine LineProbes::line_to_probe(const ChangedLine& line) const {
+  return {line.file, line_addresses_.contains({line.file, line.line}) ? line.line : line.statement};
 }
 
-std::string LineProbes::script() const {
+std::string LineProbes::kprobe_setup_script() const {
   std::set<std::string> modules;
   // Offsets are grouped by function, so that the script names each function only once.
   std::string places, last;
@@ -96,13 +96,13 @@ std::string LineProbes::script() const {
       places += fmt::format("\nprintf '{}%s\\n'", last = place.substr(0, offset));
     places += " " + place.substr(offset);
   }
-  return fmt::format(fmt::runtime(kSetProbes),
+  return fmt::format(fmt::runtime(kKprobeSetupScript),
                      fmt::arg("modules", fmt::format("{}", fmt::join(modules, " "))),
                      fmt::arg("places", "{" + places + "\n} >/run/o2line.places"));
 }
 
-fs::path LineProbes::add_to_kernel(const fs::path& kernel_dir) const {
-  const std::string text = script();
+fs::path LineProbes::copy_kernel_with_probe_script(const fs::path& kernel_dir) const {
+  const std::string text = kprobe_setup_script();
   const std::string suffix = "-probes-" + sha256_of(text).substr(0, 12);
   fs::path out = kernel_dir.native() + suffix;
   if (fs::exists(out / "build.json")) return out;
@@ -119,57 +119,57 @@ fs::path LineProbes::add_to_kernel(const fs::path& kernel_dir) const {
   return out;
 }
 
-void LineProbes::add(const std::string& test, const std::string& log) {
+void LineProbes::add_probe_log(const std::string& test, const std::string& log) {
   for (const std::string& line : split_lines(log)) {
     std::istringstream words(line);
     std::string word;
     size_t number = 0;
     if (!(words >> word >> number)) continue;
-    if (word == "set") installed_.insert(number);
-    if (word == "refused") refused_.insert(number);
-    if (word == "hit") hits_[number].insert(test);
+    if (word == "set") installed_probes_.insert(number);
+    if (word == "refused") rejected_probes_.insert(number);
+    if (word == "hit") cases_by_probe_hit_[number].insert(test);
   }
 }
 
-void LineProbes::add_case_dir(const std::string& test, const fs::path& dir) {
+void LineProbes::add_probe_logs_from_dir(const std::string& test, const fs::path& dir) {
   std::error_code ignored;
   for (const fs::directory_entry& entry : fs::directory_iterator(dir, ignored))
-    if (entry.path().extension() == kLineProbeLog) add(test, read_file(entry.path()));
+    if (entry.path().extension() == kLineProbeLogExtension) add_probe_log(test, read_file(entry.path()));
 }
 
 bool LineProbes::collect_hits(const FileLine& line, std::set<std::string>& cases) const {
-  const auto places = places_.find(line);
-  if (places == places_.end()) return false;
+  const auto places = line_addresses_.find(line);
+  if (places == line_addresses_.end()) return false;
   bool all = true;
   for (const std::string& place : places->second) {
     const auto number = probe_numbers_.find(place);
-    if (number == probe_numbers_.end() || !installed_.contains(number->second) ||
-        refused_.contains(number->second))
+    if (number == probe_numbers_.end() || !installed_probes_.contains(number->second) ||
+        rejected_probes_.contains(number->second))
       all = false;
-    if (number == probe_numbers_.end() || !hits_.contains(number->second)) continue;
-    const std::set<std::string>& hit = hits_.at(number->second);
+    if (number == probe_numbers_.end() || !cases_by_probe_hit_.contains(number->second)) continue;
+    const std::set<std::string>& hit = cases_by_probe_hit_.at(number->second);
     cases.insert(hit.begin(), hit.end());
   }
   return all;
 }
 
-std::vector<LineRun> LineProbes::runs() const {
-  std::vector<LineRun> out;
+std::vector<LineCoverage> LineProbes::coverage() const {
+  std::vector<LineCoverage> out;
   std::map<FileLine, std::set<std::string>> callers;
-  for (const ChangedLine& line : lines_) {
-    LineRun& run = out.emplace_back();
+  for (const ChangedLine& line : changed_lines_) {
+    LineCoverage& run = out.emplace_back();
     std::set<std::string> cases;
-    run.where = line;
-    run.measured = collect_hits(probed_line(line), cases);
-    run.cases.assign(cases.begin(), cases.end());
+    run.changed_line = line;
+    run.fully_probed = collect_hits(line_to_probe(line), cases);
+    run.executing_cases.assign(cases.begin(), cases.end());
     if (line.entry > 0) callers[{line.file, line.entry}].merge(cases);
   }
-  for (LineRun& run : out) {
-    const FileLine entry{run.where.file, run.where.entry};
+  for (LineCoverage& run : out) {
+    const FileLine entry{run.changed_line.file, run.changed_line.entry};
     std::set<std::string>& cases = callers[entry];
-    run.never_called = collect_hits(entry, cases) && cases.empty();
-    run.measured = run.measured || run.never_called;
-    run.callers.assign(cases.begin(), cases.end());
+    run.function_never_called = collect_hits(entry, cases) && cases.empty();
+    run.fully_probed = run.fully_probed || run.function_never_called;
+    run.cases_entering_function.assign(cases.begin(), cases.end());
   }
   return out;
 }

@@ -15,19 +15,19 @@ namespace o2lab {
 using FileLine = std::pair<std::string, int>;
 /// For each source line, the addresses ("places") at which its statement begins, in kprobe syntax:
 /// "ocfs2:ocfs2_mknod+291". An empty string stands for an address that cannot be probed.
-using LinePlaces = std::map<FileLine, std::set<std::string>>;
+using LineAddresses = std::map<FileLine, std::set<std::string>>;
 
 /// Looks up the lines in the line tables of all modules below `modules`. Lines without code are omitted.
-LinePlaces places_of(const fs::path& modules, const std::set<FileLine>& lines);
+LineAddresses find_line_addresses(const fs::path& modules, const std::set<FileLine>& lines);
 
 /// The coverage of one changed line.
-struct LineRun {
-  ChangedLine where;
-  bool measured = false;             ///< every address has a kprobe, so no hit means not executed
-  std::vector<std::string> cases;    ///< cases that executed the line
-  std::vector<std::string> callers;  ///< cases that hit any probe in the line's function
-  bool never_called = false;         ///< the function's entry was probed, and no case reached it
-  bool missed() const { return measured && cases.empty(); }
+struct LineCoverage {
+  ChangedLine changed_line;
+  bool fully_probed = false;                 ///< every address has a kprobe, so no hit means not executed
+  std::vector<std::string> executing_cases;  ///< cases that executed the line
+  std::vector<std::string> cases_entering_function;  ///< cases that hit any probe in the line's function
+  bool function_never_called = false;  ///< the function's entry was probed, and no case reached it
+  bool is_known_unexecuted() const { return fully_probed && executing_cases.empty(); }
 };
 
 /// Measures which case executes which changed line, with a kprobe on each line.
@@ -35,36 +35,36 @@ class LineProbes {
  public:
   /// The number of kprobes is limited because setting one takes 0.1 to 0.3 s at boot without KVM. Each probe
   /// takes that time again when a case loads the module, which counts against the case's timeout.
-  static constexpr size_t kMostProbes = 64;
+  static constexpr size_t kMaxProbes = 64;
 
   /// Returns the source lines whose addresses are needed to probe these changes.
-  static std::set<FileLine> wanted(const std::vector<ChangedLine>& lines);
-  LineProbes(std::vector<ChangedLine> lines, LinePlaces places);
+  static std::set<FileLine> lines_to_locate(const std::vector<ChangedLine>& lines);
+  LineProbes(std::vector<ChangedLine> lines, LineAddresses places);
 
   bool empty() const { return probe_numbers_.empty(); }
   /// Returns the shell script that sets the kprobes. A node runs it after it has booted or been restored.
-  std::string script() const;
+  std::string kprobe_setup_script() const;
   /// Creates a copy of the kernel build `kernel_dir` that includes the probe script. Returns the directory of
   /// the copy, which is next to the original.
-  fs::path add_to_kernel(const fs::path& kernel_dir) const;
+  fs::path copy_kernel_with_probe_script(const fs::path& kernel_dir) const;
 
   /// Records which kprobes were set, rejected and hit, from the probe log of one node in the case named
   /// `test`.
-  void add(const std::string& test, const std::string& log);
+  void add_probe_log(const std::string& test, const std::string& log);
   /// Reads the kprobe logs of all nodes from `dir`, the result directory of the case named `test`.
-  void add_case_dir(const std::string& test, const fs::path& dir);
-  std::vector<LineRun> runs() const;
+  void add_probe_logs_from_dir(const std::string& test, const fs::path& dir);
+  std::vector<LineCoverage> coverage() const;
 
  private:
   /// Adds the cases that hit the line to `cases`. Returns true if all addresses of the line were probed.
   bool collect_hits(const FileLine& line, std::set<std::string>& cases) const;
-  FileLine probed_line(const ChangedLine& line) const;
+  FileLine line_to_probe(const ChangedLine& line) const;
 
-  std::vector<ChangedLine> lines_;
-  LinePlaces places_;
+  std::vector<ChangedLine> changed_lines_;
+  LineAddresses line_addresses_;
   std::map<std::string, size_t> probe_numbers_;  ///< maps each probed address to its probe number
-  std::set<size_t> installed_, refused_;
-  std::map<size_t, std::set<std::string>> hits_;
+  std::set<size_t> installed_probes_, rejected_probes_;
+  std::map<size_t, std::set<std::string>> cases_by_probe_hit_;
 };
 
 }  // namespace o2lab

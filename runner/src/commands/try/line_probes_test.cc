@@ -68,12 +68,12 @@ TEST(LineProbes, PlacesComeFromTheLineTable) {
   const TemporaryDir dir(fs::temp_directory_path());
   fs::create_directories(dir.path() / "fs/x");
   write_file(dir.path() / "fs/x/a.c", kSource);
-  const RunOutput gcc =
+  const ProgramResult gcc =
       run_program({"gcc", "-O2", "-g", "-c", dir.path() / "fs/x/../x/a.c", "-o", dir.path() / "my-x.ko"},
-                  Deadline::of_host(60s));
+                  Deadline::in_host_time(60s));
   ASSERT_TRUE(gcc.status.ok()) << gcc.out;
-  LinePlaces places =
-      places_of(dir.path(), {{"fs/x/a.c", 1}, {"fs/x/a.c", 5}, {"fs/x/a.c", 9}, {"fs/y/a.c", 9}});
+  LineAddresses places =
+      find_line_addresses(dir.path(), {{"fs/x/a.c", 1}, {"fs/x/a.c", 5}, {"fs/x/a.c", 9}, {"fs/y/a.c", 9}});
   ASSERT_EQ(places.size(), 2U);
   EXPECT_EQ((places[{"fs/x/a.c", 5}]), std::set<std::string>{"my_x:twice+0"});
   EXPECT_FALSE((places[{"fs/x/a.c", 9}].contains("my_x:twice+0")));
@@ -84,10 +84,10 @@ TEST(LineProbes, InitCodeGetsNoProbe) {
   write_file(
       dir.path() / "a.c",
       "__attribute__((section(\".init.text\"))) int start(int x) { return x + 1; }\nint work(int x) { return x + 2; }\n");
-  const RunOutput gcc = run_program({"gcc", "-O2", "-g", "-c", dir.path() / "a.c", "-o", dir.path() / "x.ko"},
-                                    Deadline::of_host(60s));
+  const ProgramResult gcc = run_program(
+      {"gcc", "-O2", "-g", "-c", dir.path() / "a.c", "-o", dir.path() / "x.ko"}, Deadline::in_host_time(60s));
   ASSERT_TRUE(gcc.status.ok()) << gcc.out;
-  LinePlaces places = places_of(dir.path(), {{"a.c", 1}, {"a.c", 2}});
+  LineAddresses places = find_line_addresses(dir.path(), {{"a.c", 1}, {"a.c", 2}});
   EXPECT_EQ((places[{"a.c", 1}]), std::set<std::string>{""});
   EXPECT_TRUE((places[{"a.c", 2}].contains("x:work+0")));
 }
@@ -102,31 +102,36 @@ LineProbes probes_of_twice() {
 
 TEST(LineProbes, ALineIsMissedOnlyIfAllItsProbesWereSet) {
   LineProbes probes = probes_of_twice();
-  EXPECT_FALSE(probes.runs().at(2).missed());
-  probes.add("A.a", "set 0\nset 1\nset 2\nset 3\nrefused 4\n");
-  EXPECT_TRUE(probes.runs().at(2).never_called);
-  probes.add("B.b", "hit 0\nhit 1\n");
+  EXPECT_FALSE(probes.coverage().at(2).is_known_unexecuted());
+  probes.add_probe_log("A.a", "set 0\nset 1\nset 2\nset 3\nrefused 4\n");
+  EXPECT_TRUE(probes.coverage().at(2).function_never_called);
+  probes.add_probe_log("B.b", "hit 0\nhit 1\n");
   std::string seen;
-  for (const LineRun& run : probes.runs()) seen += !run.cases.empty() ? 'r' : run.missed() ? '-' : '?';
+  for (const LineCoverage& run : probes.coverage())
+    seen += !run.executing_cases.empty() ? 'r' : run.is_known_unexecuted() ? '-' : '?';
   EXPECT_EQ(seen, "?r--?");
-  EXPECT_FALSE(probes.runs().at(2).never_called);
+  EXPECT_FALSE(probes.coverage().at(2).function_never_called);
 }
 
 TEST(LineProbes, InlinedCopyCountsAsACall) {
   LineProbes probes(changed("@@ -9 +9 @@\n"),
                     {{{"fs/x/a.c", 3}, {"x:caller+8"}}, {{"fs/x/a.c", 5}, {"x:twice+0"}}});
-  probes.add("A.a", "set 0\nset 1\n");
-  EXPECT_TRUE(probes.runs().at(0).missed());
-  probes.add("A.a", "hit 0\n");
-  EXPECT_FALSE(probes.runs().at(0).missed());
+  probes.add_probe_log("A.a", "set 0\nset 1\n");
+  EXPECT_TRUE(probes.coverage().at(0).is_known_unexecuted());
+  probes.add_probe_log("A.a", "hit 0\n");
+  EXPECT_FALSE(probes.coverage().at(0).is_known_unexecuted());
 }
 
-TEST(PatchMemory, CasesThatRanTheFunctionComeFirst) {
+TEST(PatchCache, CasesThatRanTheFunctionComeFirst) {
   const TemporaryDir dir(fs::temp_directory_path());
-  const PatchMemory memory(dir.path());
-  memory.keep_callers({{.where = {"fs/x/heart.c", 1, 1, "beat", 1}, .cases = {}, .callers = {"Of.Function"}},
-                       {.where = {"fs/x/heart.c", 9, 9, "other", 9}, .cases = {}, .callers = {"Of.File"}}});
-  EXPECT_EQ(memory.right_cases_first({{"Far.Long", "", 2s},
+  const PatchCache memory(dir.path());
+  memory.record_callers({{.changed_line = {"fs/x/heart.c", 1, 1, "beat", 1},
+                          .executing_cases = {},
+                          .cases_entering_function = {"Of.Function"}},
+                         {.changed_line = {"fs/x/heart.c", 9, 9, "other", 9},
+                          .executing_cases = {},
+                          .cases_entering_function = {"Of.File"}}});
+  EXPECT_EQ(memory.sort_by_relevance({{"Far.Long", "", 2s},
                                       {"Far.Short", "", 1s},
                                       {"Heart.Named", "", 5s},
                                       {"Of.File", "", 6s},
@@ -135,17 +140,17 @@ TEST(PatchMemory, CasesThatRanTheFunctionComeFirst) {
             (std::vector<std::string>{"Of.Function", "Of.File", "Heart.Named", "Far.Short", "Far.Long"}));
 }
 
-TEST(PatchMemory, CachesOnlyPasses) {
+TEST(PatchCache, CachesOnlyPasses) {
   const TemporaryDir dir(fs::temp_directory_path());
-  const PatchMemory memory(dir.path());
+  const PatchCache memory(dir.path());
   CaseResult result;
-  memory.keep_without_patch("key", {result});
-  EXPECT_TRUE(memory.without_patch("key"));
-  EXPECT_FALSE(memory.without_patch("other kernel"));
+  memory.cache_base_result("key", {result});
+  EXPECT_TRUE(memory.cached_base_result("key"));
+  EXPECT_FALSE(memory.cached_base_result("other kernel"));
   result.verdict = Verdict::fail;
   for (int times = 0; times < 3; ++times) {
-    memory.keep_without_patch("key", {result});
-    EXPECT_FALSE(memory.without_patch("key"));
+    memory.cache_base_result("key", {result});
+    EXPECT_FALSE(memory.cached_base_result("key"));
   }
 }
 

@@ -11,14 +11,14 @@ namespace o2lab {
 
 namespace {
 
-size_t bytes_of_columns(std::string_view text, size_t columns) {
+size_t byte_length_of_first_columns(std::string_view text, size_t columns) {
   size_t at = 0;
-  for (; at < text.size() && columns > 0; --columns) at += first_char(text.substr(at)).length;
+  for (; at < text.size() && columns > 0; --columns) at += decode_first_utf8_char(text.substr(at)).length;
   return at;
 }
 
 std::string as_single_line(const std::string& text) {
-  std::string out = xml_chars(text);
+  std::string out = to_valid_xml_text(text);
   for (char& c : out)
     if (c == '\n' || c == '\t' || c == '\r') c = ' ';
   return trimmed(out);
@@ -41,22 +41,22 @@ bool ends_in_single_quotes(std::string_view text) {
 }  // namespace
 
 void MailText::add_line(std::string line) {
-  if (std::exchange(gap_, false)) lines_.emplace_back();
+  if (std::exchange(blank_line_pending_, false)) lines_.emplace_back();
   lines_.push_back(std::move(line));
 }
 
-bool MailText::add_last_line(const std::string& indent, const std::string& rest, bool must_end) {
-  const size_t width = columns_ - indent.size();
-  const bool fits = bytes_of_columns(rest, width) == rest.size();
+bool MailText::try_add_as_last_line(const std::string& indent, const std::string& rest, bool must_end) {
+  const size_t width = max_columns_ - indent.size();
+  const bool fits = byte_length_of_first_columns(rest, width) == rest.size();
   if (fits || must_end)
-    add_line(indent + (fits ? rest : rest.substr(0, bytes_of_columns(rest, width - 3)) + "..."));
+    add_line(indent + (fits ? rest : rest.substr(0, byte_length_of_first_columns(rest, width - 3)) + "..."));
   return fits || must_end;
 }
 
-void MailText::command(const std::string& text, const std::string& indent, size_t max_lines) {
+void MailText::add_shell_command(const std::string& text, const std::string& indent, size_t max_lines) {
   std::string rest = as_single_line(text), before = indent;
-  for (size_t line = 1; !rest.empty() && !add_last_line(before, rest, line >= max_lines); ++line) {
-    const size_t fits = bytes_of_columns(rest, columns_ - before.size() - 2);
+  for (size_t line = 1; !rest.empty() && !try_add_as_last_line(before, rest, line >= max_lines); ++line) {
+    const size_t fits = byte_length_of_first_columns(rest, max_columns_ - before.size() - 2);
     size_t space = rest.rfind(' ', fits);
     while (space != std::string::npos && space > 0 && ends_in_single_quotes(rest.substr(0, space)))
       space = rest.rfind(' ', space - 1);
@@ -80,8 +80,8 @@ void MailText::command(const std::string& text, const std::string& indent, size_
 
 void MailText::wrap(const std::string& text, const std::string& indent, size_t max_lines) {
   std::string rest = as_single_line(text);
-  for (size_t line = 1; !rest.empty() && !add_last_line(indent, rest, line >= max_lines); ++line) {
-    const size_t fits = bytes_of_columns(rest, columns_ - indent.size());
+  for (size_t line = 1; !rest.empty() && !try_add_as_last_line(indent, rest, line >= max_lines); ++line) {
+    const size_t fits = byte_length_of_first_columns(rest, max_columns_ - indent.size());
     const size_t end = std::min(rest.rfind(' ', fits), fits);
     add_line(indent + trimmed(rest.substr(0, end)));
     rest = trimmed(rest.substr(end));

@@ -10,52 +10,52 @@ namespace o2lab {
 
 namespace {
 
-struct PatchVerdictRow {
+struct VerdictNameAndExitCode {
   const char* name;
   int code;
 };
 /// The JSON name and exit code of each verdict, in the order of PatchVerdict.
-constexpr std::array<PatchVerdictRow, 13> kPatchVerdicts{{{"no_difference", 0},
-                                                          {"not_run", 0},
-                                                          {"mends", 0},
-                                                          {"no_change", 0},
-                                                          {"same_kernel", 0},
-                                                          {"breaks", 1},
-                                                          {"does_not_apply", 2},
-                                                          {"in_already", 2},
-                                                          {"does_not_compile", 2},
-                                                          {"host_failed", 3},
-                                                          {"cannot_tell", 4},
-                                                          {"needs_whole_kernel", 4},
-                                                          {"held_back", 4}}};
+constexpr std::array<VerdictNameAndExitCode, 13> kPatchVerdicts{{{"no_difference", 0},
+                                                                 {"not_run", 0},
+                                                                 {"mends", 0},
+                                                                 {"no_change", 0},
+                                                                 {"same_kernel", 0},
+                                                                 {"breaks", 1},
+                                                                 {"does_not_apply", 2},
+                                                                 {"in_already", 2},
+                                                                 {"does_not_compile", 2},
+                                                                 {"host_failed", 3},
+                                                                 {"cannot_tell", 4},
+                                                                 {"needs_whole_kernel", 4},
+                                                                 {"held_back", 4}}};
 
 nlohmann::json rate_json(const FailureRate& rate) {
   return {{"ran", rate.ran}, {"failed", rate.failed}};
 }
 
-nlohmann::json one_sided_json(const PatchFindings& found, size_t side) {
+nlohmann::json single_kernel_findings_json(const PatchFindings& found, size_t side) {
   nlohmann::json out = nlohmann::json::array();
-  for (const OneSidedFinding& one : found.one_sided) {
-    if (one.side != side) continue;
-    out.push_back(tally_json(one.tally, {"without", "with"}));
-    out.back()["case"] = one.test;
+  for (const SingleKernelFinding& one : found.single_kernel_findings) {
+    if (one.kernel_side != side) continue;
+    out.push_back(tally_json(one.finding_counts, {"without", "with"}));
+    out.back()["case"] = one.test_name;
   }
   return out;
 }
 
-nlohmann::json difference_json(const Difference& one, int labs) {
+nlohmann::json difference_json(const PatchDifference& one, int labs) {
   constexpr std::array kStates{"sure", "unsure", "unrepeated", "chance", "not_reached"};
-  nlohmann::json out{{"case", one.failure.full_name()},
-                     {"fails", one.worse ? "with" : "without"},
+  nlohmann::json out{{"case", one.example_failed_run.full_name()},
+                     {"fails", one.is_regression ? "with" : "without"},
                      {"state", kStates.at(static_cast<size_t>(one.state))},
-                     {"reason", one.failure.reason()},
+                     {"reason", one.example_failed_run.reason()},
                      {"finding", summary_of(one.finding)},
-                     {"alike", one.alike},
-                     {"with", rate_json(one.tally.paired[kWithPatch])},
-                     {"without", rate_json(one.tally.paired[kWithoutPatch])},
-                     {"confidence", one.tally.confidence}};
-  if (one.state == Difference::State::unsure)
-    out["needs"] = {{"pairs", one.pairs_needed}, {"hours", hours_to_tell(one, labs)}};
+                     {"alike", one.similar_cases},
+                     {"with", rate_json(one.finding_counts.rates_in_paired_trials[kWithPatch])},
+                     {"without", rate_json(one.finding_counts.rates_in_paired_trials[kWithoutPatch])},
+                     {"confidence", one.finding_counts.confidence_that_rates_differ}};
+  if (one.state == PatchDifference::State::inconclusive)
+    out["needs"] = {{"pairs", one.run_pairs_needed}, {"hours", hours_to_decide(one, labs)}};
   return out;
 }
 
@@ -69,76 +69,85 @@ int exit_code(PatchVerdict verdict) {
   return kPatchVerdicts.at(static_cast<size_t>(verdict)).code;
 }
 
-PatchVerdict verdict_on(const PatchAnswer& answer) {
-  const PatchVerdict verdict = verdict_on_parts(answer);
+PatchVerdict overall_patch_verdict(const PatchTestResult& answer) {
+  const PatchVerdict verdict = verdict_ignoring_missing_patches(answer);
   const bool is_final = exit_code(verdict) <= 1;
-  return is_final && !answer.posting.missing.empty() ? PatchVerdict::cannot_tell : verdict;
+  return is_final && !answer.posted_patches.missing.empty() ? PatchVerdict::inconclusive : verdict;
 }
 
-PatchVerdict verdict_on_parts(const PatchAnswer& answer) {
+PatchVerdict verdict_ignoring_missing_patches(const PatchTestResult& answer) {
   using enum PatchVerdict;
-  const std::string& fit = answer.fit.outcome;
+  const std::string& fit = answer.apply_result.outcome;
   if (fit == "fails") return does_not_apply;
-  if (fit == "in_already") return in_already;
+  if (fit == "in_already") return already_applied;
   if (fit == "no_change") return no_change;
   if (fit == "needs_whole") return needs_whole_kernel;
-  if (!answer.held_back.empty()) return held_back;
+  if (!answer.unsafe_build_file.empty()) return held_back;
   if (!answer.compile_error.empty()) return does_not_compile;
-  if (answer.same_kernel) return same_kernel;
+  if (answer.kernel_identical_to_base) return same_kernel;
   const PatchFindings& found = answer.findings;
-  const auto has = [&](bool worse, Difference::State state) {
-    return std::ranges::any_of(
-        found.differences, [&](const Difference& one) { return one.worse == worse && one.state == state; });
+  const auto has = [&](bool worse, PatchDifference::State state) {
+    return std::ranges::any_of(found.differences, [&](const PatchDifference& one) {
+      return one.is_regression == worse && one.state == state;
+    });
   };
-  const auto is_given_up = [](const Difference& one) { return one.is_open() && one.given_up; };
-  if (has(true, Difference::State::sure)) return breaks;
-  if (!answer.stopped.empty() || std::ranges::count(found.unjudged, Verdict::error, &CaseResult::verdict) > 0)
+  const auto is_given_up = [](const PatchDifference& one) {
+    return one.is_undecided() && one.repetitions_abandoned;
+  };
+  if (has(true, PatchDifference::State::confirmed)) return breaks;
+  if (!answer.host_error.empty() ||
+      std::ranges::count(found.results_without_verdict, Verdict::error, &CaseResult::verdict) > 0)
     return host_failed;
-  if (has(true, Difference::State::unsure) || has(true, Difference::State::unrepeated) ||
-      has(true, Difference::State::not_reached) || answer.interrupted || found.none_passed ||
-      std::ranges::any_of(found.differences, is_given_up) || !found.unjudged.empty() ||
-      found.compared.empty() || found.not_run > 0)
-    return cannot_tell;
-  if (has(false, Difference::State::sure)) return mends;
-  if (!found.unreached.empty()) return cannot_tell;
-  const bool any_ran =
-      std::ranges::any_of(answer.lines, [](const LineRun& run) { return !run.cases.empty(); });
-  return !any_ran && std::ranges::any_of(answer.lines, &LineRun::missed) ? not_run : no_difference;
+  if (has(true, PatchDifference::State::inconclusive) || has(true, PatchDifference::State::unrepeated) ||
+      has(true, PatchDifference::State::masked_on_base) || answer.interrupted || found.none_passed ||
+      std::ranges::any_of(found.differences, is_given_up) || !found.results_without_verdict.empty() ||
+      found.compared_cases.empty() || found.cases_not_run > 0)
+    return inconclusive;
+  if (has(false, PatchDifference::State::confirmed)) return fixes;
+  if (!found.failing_tests_not_run_on_base.empty()) return inconclusive;
+  const bool any_ran = std::ranges::any_of(
+      answer.changed_line_coverage, [](const LineCoverage& run) { return !run.executing_cases.empty(); });
+  return !any_ran && std::ranges::any_of(answer.changed_line_coverage, &LineCoverage::is_known_unexecuted)
+             ? not_run
+             : no_difference;
 }
 
-size_t count_cases_left_out(const PatchAnswer& answer) {
+size_t count_skipped_cases(const PatchTestResult& answer) {
   size_t out = 0;
-  for (const auto& [reason, count] : answer.cases_left_out) out += count;
+  for (const auto& [reason, count] : answer.skipped_cases_by_reason) out += count;
   return out;
 }
 
-double hours_to_tell(const Difference& difference, int labs) {
-  const int64_t done = difference.cut_short ? difference.pairs_done() : 0;
-  return 2 * static_cast<double>(difference.pairs_needed - done) * to_seconds(difference.failure.waited()) /
-         labs / 3600;
+double hours_to_decide(const PatchDifference& difference, int labs) {
+  const int64_t done = difference.ended_early ? difference.run_pairs_done() : 0;
+  return 2 * static_cast<double>(difference.run_pairs_needed - done) *
+         to_seconds(difference.example_failed_run.waited()) / labs / 3600;
 }
 
-nlohmann::json answer_json(const PatchAnswer& answer) {
+nlohmann::json patch_result_json(const PatchTestResult& answer) {
   using nlohmann::json;
-  const Posting& posting = answer.posting;
+  const Posting& posting = answer.posted_patches;
   const PatchFindings& found = answer.findings;
   json differences = json::array(), lines = json::array(), unjudged = json::array(), blamed = json::array();
-  for (const Difference& one : found.differences) differences.push_back(difference_json(one, answer.labs));
-  for (const CaseResult& one : found.unjudged)
+  for (const PatchDifference& one : found.differences)
+    differences.push_back(difference_json(one, answer.parallel_jobs));
+  for (const CaseResult& one : found.results_without_verdict)
     unjudged.push_back({{"case", one.full_name()}, {"reason", one.reason()}});
-  for (const LineRun& run : answer.lines)
-    lines.push_back({{"file", run.where.file},
-                     {"line", run.where.line},
-                     {"function", run.where.function},
-                     {"ran", run.measured || !run.cases.empty() ? json(!run.cases.empty()) : json()},
-                     {"cases", run.cases}});
-  for (size_t patch = found.first_blamed; patch > 0 && patch <= found.last_blamed; ++patch)
+  for (const LineCoverage& run : answer.changed_line_coverage)
+    lines.push_back(
+        {{"file", run.changed_line.file},
+         {"line", run.changed_line.line},
+         {"function", run.changed_line.function},
+         {"ran",
+          run.fully_probed || !run.executing_cases.empty() ? json(!run.executing_cases.empty()) : json()},
+         {"cases", run.executing_cases}});
+  for (size_t patch = found.first_suspect_patch; patch > 0 && patch <= found.last_suspect_patch; ++patch)
     blamed.push_back(patch);
-  return {{"schema", kTrySchema},
-          {"verdict", name_of(verdict_on(answer))},
-          {"exit", answer.interrupted ? kInterrupted : exit_code(verdict_on(answer))},
+  return {{"schema", kTryJsonSchemaVersion},
+          {"verdict", name_of(overall_patch_verdict(answer))},
+          {"exit", answer.interrupted ? kInterrupted : exit_code(overall_patch_verdict(answer))},
           {"interrupted", answer.interrupted},
-          {"text", answer_text(answer)},
+          {"text", format_patch_summary(answer)},
           {"posting",
            {{"title", posting.title},
             {"message_id", posting.message_id},
@@ -149,27 +158,29 @@ nlohmann::json answer_json(const PatchAnswer& answer) {
             {"left_out", posting.left_out},
             {"patches", posting.titles}}},
           {"base",
-           {{"name", answer.base}, {"version", answer.version}, {"description", answer.base_description}}},
-          {"fit", answer.fit},
+           {{"name", answer.base_kernel_name},
+            {"version", answer.linux_version},
+            {"description", answer.base_description}}},
+          {"fit", answer.apply_result},
           {"compile_error", answer.compile_error},
-          {"warnings", answer.warnings},
+          {"warnings", answer.compiler_warnings},
           {"cases",
-           {{"compared", found.compared},
-            {"fail_on_both", found.fail_alike},
+           {{"compared", found.compared_cases},
+            {"fail_on_both", found.failed_on_both},
             {"without_verdict", unjudged},
-            {"fail_and_not_reached_without", found.unreached},
-            {"not_run", found.not_run},
-            {"further_in_selection_all", answer.further_cases}}},
+            {"fail_and_not_reached_without", found.failing_tests_not_run_on_base},
+            {"not_run", found.cases_not_run},
+            {"further_in_selection_all", answer.unselected_case_count}}},
           {"left_out",
-           {{"cases", count_cases_left_out(answer)},
-            {"why", answer.cases_left_out},
-            {"files", answer.fit.left_out.size()}}},
+           {{"cases", count_skipped_cases(answer)},
+            {"why", answer.skipped_cases_by_reason},
+            {"files", answer.apply_result.left_out.size()}}},
           {"differences", differences},
-          {"seen_only_with", one_sided_json(found, kWithPatch)},
-          {"seen_only_without", one_sided_json(found, kWithoutPatch)},
+          {"seen_only_with", single_kernel_findings_json(found, kWithPatch)},
+          {"seen_only_without", single_kernel_findings_json(found, kWithoutPatch)},
           {"blamed_patches", blamed},
           {"lines", lines},
-          {"repeat", answer.repeat}};
+          {"repeat", answer.repeat_command}};
 }
 
 }  // namespace o2lab

@@ -14,66 +14,66 @@
 namespace o2lab {
 
 /// Everything that `o2lab try` has found out about a posted patch or series.
-struct PatchAnswer {
-  Posting posting;
-  std::string base;              ///< the value of --base; replaced by the full kernel name once built
-  std::string version;           ///< Linux version; empty if no kernel was built
+struct PatchTestResult {
+  Posting posted_patches;
+  std::string base_kernel_name;  ///< the value of --base; replaced by the full kernel name once built
+  std::string linux_version;     ///< Linux version; empty if no kernel was built
   std::string base_description;  ///< "Debian 6.12.122, unpatched"; empty if no kernel was built
-  PatchFit fit;
+  PatchFit apply_result;
   /// A file other than *.c or *.h, such as a Makefile, that the patch changes. Set only with --watch, which
   /// does not test such a patch, because the build might execute the file's commands on the host.
-  std::string held_back;
+  std::string unsafe_build_file;
   std::string compile_error;
-  bool same_kernel = false;  ///< vmlinux and the modules are identical to those of the base
-  std::vector<std::string> warnings;
+  bool kernel_identical_to_base = false;  ///< vmlinux and the modules are identical to those of the base
+  std::vector<std::string> compiler_warnings;
   PatchFindings findings;
-  std::map<std::string, size_t> cases_left_out;  ///< counts of cases that the base kernel cannot run
-  size_t further_cases = 0;  ///< number of relevant cases that only --selection all would run
-  std::vector<LineRun> lines;
-  std::vector<std::string> way;  ///< shell commands that reproduce the first reported difference
-  std::string stopped;           ///< the host error that ended the run early, if any
+  std::map<std::string, size_t> skipped_cases_by_reason;  ///< counts of cases that the base kernel cannot run
+  size_t unselected_case_count = 0;  ///< number of relevant cases that only --selection all would run
+  std::vector<LineCoverage> changed_line_coverage;
+  std::vector<std::string> reproducer;  ///< shell commands that reproduce the first reported difference
+  std::string host_error;               ///< the host error that ended the run early, if any
   bool interrupted = false;
-  std::string repeat;  ///< the command that repeats this run
-  int labs = 1;        ///< number of cases that run in parallel
-  unsigned cpus = 1;
+  std::string repeat_command;  ///< the command that repeats this run
+  int parallel_jobs = 1;       ///< number of cases that run in parallel
+  unsigned host_cpu_count = 1;
 };
 
 enum class PatchVerdict {
   no_difference,
   not_run,  ///< results are equal, but no case executed a line that the patch changes
-  mends,
+  fixes,
   no_change,
   same_kernel,
   breaks,
   does_not_apply,
-  in_already,
+  already_applied,
   does_not_compile,
   host_failed,
-  cannot_tell,
+  inconclusive,
   needs_whole_kernel,
   held_back,
 };
 
 /// Version of try.json; increase it if older readers would misread the file.
-inline constexpr int kTrySchema = 1;
+inline constexpr int kTryJsonSchemaVersion = 1;
 
-PatchVerdict verdict_on(const PatchAnswer& answer);
+PatchVerdict overall_patch_verdict(const PatchTestResult& answer);
 /// Returns the verdict on the patches that were tested, even if the input lacks other patches of the series.
-PatchVerdict verdict_on_parts(const PatchAnswer& answer);
+PatchVerdict verdict_ignoring_missing_patches(const PatchTestResult& answer);
 const char* name_of(PatchVerdict verdict);
 /// Returns 0 for no difference or a fix, 1 for a regression, 2 if the patch does not apply or compile, 3 for
 /// a host error, and 4 if the result is inconclusive.
 int exit_code(PatchVerdict verdict);
-size_t count_cases_left_out(const PatchAnswer& answer);
+size_t count_skipped_cases(const PatchTestResult& answer);
 /// Estimates the hours that this host needs to run enough repetitions, with and without the patches, to
 /// decide an inconclusive difference. If `o2lab try` ended early, only the remaining repetitions count.
-double hours_to_tell(const Difference& difference, int labs);
+double hours_to_decide(const PatchDifference& difference, int labs);
 
 /// Returns the summary as plain text for a mail, with the verdict first.
-std::string answer_text(const PatchAnswer& answer);
-inline constexpr size_t kAnswerLines = 25;
-inline constexpr size_t kAnswerColumns = 72;
+std::string format_patch_summary(const PatchTestResult& answer);
+inline constexpr size_t kMaxSummaryLines = 25;
+inline constexpr size_t kMaxSummaryColumns = 72;
 /// Returns the result of `o2lab try` as JSON, including the details that the plain-text summary omits.
-nlohmann::json answer_json(const PatchAnswer& answer);
+nlohmann::json patch_result_json(const PatchTestResult& answer);
 
 }  // namespace o2lab

@@ -13,61 +13,61 @@
 
 namespace o2lab::patch_answer_test {
 
-PatchAnswer sample_answer() {
-  PatchAnswer out;
-  out.posting.title = "ocfs2: free the rest";
-  out.posting.titles = {out.posting.title};
-  out.base = "stock@none";
-  out.version = "6.12.122";
+PatchTestResult sample_answer() {
+  PatchTestResult out;
+  out.posted_patches.title = "ocfs2: free the rest";
+  out.posted_patches.titles = {out.posted_patches.title};
+  out.base_kernel_name = "stock@none";
+  out.linux_version = "6.12.122";
   out.base_description = "Debian 6.12.122, unpatched";
-  out.findings.compared = {"A.a", "B.b"};
-  out.findings.least_nodes = 1;
-  out.findings.most_nodes = 3;
-  out.repeat = "o2lab try rest.mbx";
+  out.findings.compared_cases = {"A.a", "B.b"};
+  out.findings.min_nodes = 1;
+  out.findings.max_nodes = 3;
+  out.repeat_command = "o2lab try rest.mbx";
   return out;
 }
 
-Difference sample_difference(Difference::State state, int64_t failed) {
-  Difference out;
+PatchDifference sample_difference(PatchDifference::State state, int64_t failed) {
+  PatchDifference out;
   out.state = state;
-  out.failure.suite = "Space";
-  out.failure.name = "Umount";
-  out.failure.nodes = 1;
-  out.failure.host_time = 90s;
-  out.failure.messages = {
+  out.example_failed_run.suite = "Space";
+  out.example_failed_run.name = "Umount";
+  out.example_failed_run.nodes = 1;
+  out.example_failed_run.host_time = 90s;
+  out.example_failed_run.messages = {
       {.text = "node1 said so",
        .kind = FindingKind::kernel_report,
        .seen =
            "OCFS2: ERROR (device sda): ocfs2_block_group_clear_bits: Group descriptor # 32 has bit count 32256 but claims 33222 are freed."}};
-  out.finding = out.failure.messages.front();
-  out.tally.paired = {FailureRate{5, 0}, FailureRate{5, failed}};
-  out.tally.all = {FailureRate{6, 0}, FailureRate{6, failed + 1}};
+  out.finding = out.example_failed_run.messages.front();
+  out.finding_counts.rates_in_paired_trials = {FailureRate{5, 0}, FailureRate{5, failed}};
+  out.finding_counts.rates_in_all_trials = {FailureRate{6, 0}, FailureRate{6, failed + 1}};
   return out;
 }
 
-LineRun line(int number, const std::vector<std::string>& cases) {
-  return {.where = {"fs/ocfs2/move_extents.c", number, number, "ocfs2_defrag_extent", 1},
-          .measured = true,
-          .cases = cases,
-          .callers = {}};
+LineCoverage line(int number, const std::vector<std::string>& cases) {
+  return {.changed_line = {"fs/ocfs2/move_extents.c", number, number, "ocfs2_defrag_extent", 1},
+          .fully_probed = true,
+          .executing_cases = cases,
+          .cases_entering_function = {}};
 }
 
-void expect_answer(const PatchAnswer& answer, int code, const std::string& text) {
-  EXPECT_EQ("\n" + answer_text(answer), text);
-  EXPECT_EQ(answer_json(answer).at("exit"), code);
+void expect_answer(const PatchTestResult& answer, int code, const std::string& text) {
+  EXPECT_EQ("\n" + format_patch_summary(answer), text);
+  EXPECT_EQ(patch_result_json(answer).at("exit"), code);
 }
 
-TEST(PatchAnswer, Breaks) {
-  PatchAnswer answer = sample_answer();
-  answer.posting.titles = {"ocfs2: tidy up", "ocfs2: free the rest"};
-  answer.posting.version = 3;
-  answer.posting.older_versions = {1, 2};
-  answer.fit.offset = 2;
-  answer.fit.made_for = "localalloc.c (5df34561c551)";
-  answer.findings.differences = {sample_difference(Difference::State::sure, 5)};
-  answer.findings.first_blamed = answer.findings.last_blamed = 2;
-  answer.findings.not_run = 40;
-  answer.way = {"node1 'dd if=/dev/zero of=/mnt/f bs=1M count=10; umount /mnt'"};
+TEST(PatchTestResult, Breaks) {
+  PatchTestResult answer = sample_answer();
+  answer.posted_patches.titles = {"ocfs2: tidy up", "ocfs2: free the rest"};
+  answer.posted_patches.version = 3;
+  answer.posted_patches.older_versions = {1, 2};
+  answer.apply_result.offset = 2;
+  answer.apply_result.made_for = "localalloc.c (5df34561c551)";
+  answer.findings.differences = {sample_difference(PatchDifference::State::confirmed, 5)};
+  answer.findings.first_suspect_patch = answer.findings.last_suspect_patch = 2;
+  answer.findings.cases_not_run = 40;
+  answer.reproducer = {"node1 'dd if=/dev/zero of=/mnt/f bs=1M count=10; umount /mnt'"};
   expect_answer(answer, 1, R"(
 It breaks Space.Umount:
 
@@ -89,10 +89,10 @@ To repeat: o2lab try rest.mbx
 )");
 }
 
-TEST(PatchAnswer, NoCaseRanIt) {
-  PatchAnswer answer = sample_answer();
-  answer.lines = {line(313, {}), line(318, {})};
-  answer.lines[1].never_called = true;
+TEST(PatchTestResult, NoCaseRanIt) {
+  PatchTestResult answer = sample_answer();
+  answer.changed_line_coverage = {line(313, {}), line(318, {})};
+  answer.changed_line_coverage[1].function_never_called = true;
   expect_answer(answer, 0, R"(
 No case ran a line that the patch changes. So this shows only that it
 compiles, and that 2 cases end the same without it.
@@ -106,11 +106,11 @@ To repeat: o2lab try rest.mbx
 )");
 }
 
-TEST(PatchAnswer, NoDifference) {
-  PatchAnswer answer = sample_answer();
-  answer.lines = {line(1, {}), line(2, {"A.a"}), line(3, {}), line(4, {})};
-  answer.lines[3].measured = false;
-  answer.warnings = {"fs/ocfs2/move_extents.c:4:6: warning: unused variable 'i'"};
+TEST(PatchTestResult, NoDifference) {
+  PatchTestResult answer = sample_answer();
+  answer.changed_line_coverage = {line(1, {}), line(2, {"A.a"}), line(3, {}), line(4, {})};
+  answer.changed_line_coverage[3].fully_probed = false;
+  answer.compiler_warnings = {"fs/ocfs2/move_extents.c:4:6: warning: unused variable 'i'"};
   expect_answer(answer, 0, R"(
 No difference in 2 cases.
 
@@ -127,13 +127,13 @@ It applies exactly.
 Base: Debian 6.12.122, unpatched (stock@none); 2 cases on 1 to 3 nodes.
 To repeat: o2lab try rest.mbx
 )");
-  EXPECT_TRUE(answer_json(answer).at("lines").at(3).at("ran").is_null());
+  EXPECT_TRUE(patch_result_json(answer).at("lines").at(3).at("ran").is_null());
 }
 
-TEST(PatchAnswer, MentionsUnprobedCodeInTheFirstLine) {
-  PatchAnswer answer = sample_answer();
-  answer.lines = {line(1, {})};
-  answer.lines[0].measured = false;
+TEST(PatchTestResult, MentionsUnprobedCodeInTheFirstLine) {
+  PatchTestResult answer = sample_answer();
+  answer.changed_line_coverage = {line(1, {})};
+  answer.changed_line_coverage[0].fully_probed = false;
   expect_answer(answer, 0, R"(
 No difference in 2 cases. It is unknown whether a case ran the change:
 macros, types, init code and vmlinux cannot be probed.
@@ -145,21 +145,22 @@ To repeat: o2lab try rest.mbx
 )");
 }
 
-TEST(PatchAnswer, TheBaseDoesNotCompileIt) {
-  PatchAnswer answer = sample_answer();
+TEST(PatchTestResult, TheBaseDoesNotCompileIt) {
+  PatchTestResult answer = sample_answer();
   answer.findings = {};
-  answer.same_kernel = true;
-  EXPECT_TRUE(answer_text(answer).starts_with("No case ran it: the base does not compile this change"));
-  EXPECT_EQ(answer_json(answer).at("verdict"), "same_kernel");
-  EXPECT_EQ(answer_json(answer).at("exit"), 0);
+  answer.kernel_identical_to_base = true;
+  EXPECT_TRUE(
+      format_patch_summary(answer).starts_with("No case ran it: the base does not compile this change"));
+  EXPECT_EQ(patch_result_json(answer).at("verdict"), "same_kernel");
+  EXPECT_EQ(patch_result_json(answer).at("exit"), 0);
 }
 
-TEST(PatchAnswer, CountsWhatWasLeftOut) {
-  PatchAnswer answer = sample_answer();
-  answer.lines = {line(1, {"A.a"})};
-  answer.cases_left_out = {{"needs the kernel debug", 2}, {"needs the stack image", 5}};
-  answer.fit.left_out = {"MAINTAINERS"};
-  answer.further_cases = 31;
+TEST(PatchTestResult, CountsWhatWasLeftOut) {
+  PatchTestResult answer = sample_answer();
+  answer.changed_line_coverage = {line(1, {"A.a"})};
+  answer.skipped_cases_by_reason = {{"needs the kernel debug", 2}, {"needs the stack image", 5}};
+  answer.apply_result.left_out = {"MAINTAINERS"};
+  answer.unselected_case_count = 31;
   expect_answer(answer, 0, R"(
 No difference in 2 cases.
 
@@ -172,46 +173,46 @@ Left out: 7 cases that the base cannot run, 1 file outside the build.
 --selection all adds 31 more cases for this stack.
 To repeat: o2lab try rest.mbx
 )");
-  const nlohmann::json json = answer_json(answer);
+  const nlohmann::json json = patch_result_json(answer);
   EXPECT_EQ(json.at("left_out").at("cases"), 7);
   EXPECT_EQ(json.at("left_out").at("files"), 1);
   EXPECT_EQ(json.at("cases").at("further_in_selection_all"), 31);
 }
 
-TEST(PatchAnswer, Inconclusive) {
-  PatchAnswer answer = sample_answer();
-  answer.findings.differences = {sample_difference(Difference::State::unsure, 0)};
-  answer.findings.differences[0].pairs_needed = 40;
-  const std::string text = answer_text(answer);
+TEST(PatchTestResult, Inconclusive) {
+  PatchTestResult answer = sample_answer();
+  answer.findings.differences = {sample_difference(PatchDifference::State::inconclusive, 0)};
+  answer.findings.differences[0].run_pairs_needed = 40;
+  const std::string text = format_patch_summary(answer);
   EXPECT_TRUE(
       text.starts_with("Inconclusive: Space.Umount failed 1 of 6 times with the patch, 0 of 6\nwithout:\n"))
       << text;
   EXPECT_NE(text.find("about 2.0 hours on this host: --pairs 40."), std::string::npos) << text;
-  EXPECT_EQ(exit_code(verdict_on(answer)), 4);
+  EXPECT_EQ(exit_code(overall_patch_verdict(answer)), 4);
 }
 
-TEST(PatchAnswer, ASeriesWithMissingPartsIsInconclusive) {
-  PatchAnswer answer = sample_answer();
-  answer.posting.missing = "2 of 2";
-  EXPECT_TRUE(answer_text(answer).starts_with(
+TEST(PatchTestResult, ASeriesWithMissingPartsIsInconclusive) {
+  PatchTestResult answer = sample_answer();
+  answer.posted_patches.missing = "2 of 2";
+  EXPECT_TRUE(format_patch_summary(answer).starts_with(
       "Inconclusive: the series lacks part 2 of 2. For the other parts:\n\nNo difference"));
-  EXPECT_EQ(answer_json(answer).at("exit"), 4);
-  answer.findings.differences = {sample_difference(Difference::State::sure, 5)};
-  EXPECT_EQ(answer_json(answer).at("exit"), 4);
+  EXPECT_EQ(patch_result_json(answer).at("exit"), 4);
+  answer.findings.differences = {sample_difference(PatchDifference::State::confirmed, 5)};
+  EXPECT_EQ(patch_result_json(answer).at("exit"), 4);
   answer.compile_error = "a.c:1: error";
-  EXPECT_EQ(answer_json(answer).at("exit"), 2);
-  EXPECT_EQ(answer_json(answer).at("schema"), 1);
+  EXPECT_EQ(patch_result_json(answer).at("exit"), 2);
+  EXPECT_EQ(patch_result_json(answer).at("schema"), 1);
 }
 
-TEST(PatchAnswer, DoesNotApply) {
-  PatchAnswer answer = sample_answer();
-  answer.version.clear();
+TEST(PatchTestResult, DoesNotApply) {
+  PatchTestResult answer = sample_answer();
+  answer.linux_version.clear();
   answer.base_description.clear();
   answer.findings = {};
-  answer.posting.titles = {"Revert \"ocfs2: a\"", "ocfs2: a"};
-  answer.fit.outcome = "fails";
-  answer.fit.patch = 1;
-  answer.fit.reason = "it is in this source already";
+  answer.posted_patches.titles = {"Revert \"ocfs2: a\"", "ocfs2: a"};
+  answer.apply_result.outcome = "fails";
+  answer.apply_result.patch = 1;
+  answer.apply_result.reason = "it is in this source already";
   expect_answer(answer, 2, R"(
 It does not apply, and no part is tried without the others. Patch 1 of
 2, "Revert "ocfs2: a"", fails:
@@ -226,36 +227,40 @@ To repeat: o2lab try rest.mbx
 )");
 }
 
-TEST(PatchAnswer, ReportsWhatWasLeftOutOfTheInput) {
-  PatchAnswer answer = sample_answer();
-  answer.posting.remarks = {"Left out: the backport for 6.12.y."};
-  answer.posting.left_out = {{"[PATCH 6.12.y] ocfs2: free the rest", "id@example.org", "backport"}};
-  EXPECT_NE(answer_text(answer).find("\nLeft out: the backport for 6.12.y.\n"), std::string::npos);
-  EXPECT_EQ(answer_json(answer).at("posting").at("left_out").at(0).at("reason"), "backport");
+TEST(PatchTestResult, ReportsWhatWasLeftOutOfTheInput) {
+  PatchTestResult answer = sample_answer();
+  answer.posted_patches.remarks = {"Left out: the backport for 6.12.y."};
+  answer.posted_patches.left_out = {{"[PATCH 6.12.y] ocfs2: free the rest", "id@example.org", "backport"}};
+  EXPECT_NE(format_patch_summary(answer).find("\nLeft out: the backport for 6.12.y.\n"), std::string::npos);
+  EXPECT_EQ(patch_result_json(answer).at("posting").at("left_out").at(0).at("reason"), "backport");
 }
 
-TEST(PatchAnswer, StaysWithinLineAndColumnLimits) {
+TEST(PatchTestResult, StaysWithinLineAndColumnLimits) {
   std::string wide = "\x1b[31m\xff\r";
   for (int i = 0; i < 300; ++i) wide += i % 50 == 0 ? " " : "ä";
-  for (const auto state : {Difference::State::sure, Difference::State::unsure, Difference::State::chance}) {
-    PatchAnswer answer = sample_answer();
-    answer.posting.title = answer.posting.missing = answer.fit.made_for = answer.base = wide;
-    answer.posting.titles = answer.posting.remarks = answer.warnings = std::vector<std::string>(30, wide);
-    answer.way = answer.fit.left_out = {wide, wide, wide};
-    answer.cases_left_out = {{wide, 1000}};
-    answer.further_cases = 1000;
+  for (const auto state : {PatchDifference::State::confirmed, PatchDifference::State::inconclusive,
+                           PatchDifference::State::chance}) {
+    PatchTestResult answer = sample_answer();
+    answer.posted_patches.title = answer.posted_patches.missing = answer.apply_result.made_for =
+        answer.base_kernel_name = wide;
+    answer.posted_patches.titles = answer.posted_patches.remarks = answer.compiler_warnings =
+        std::vector<std::string>(30, wide);
+    answer.reproducer = answer.apply_result.left_out = {wide, wide, wide};
+    answer.skipped_cases_by_reason = {{wide, 1000}};
+    answer.unselected_case_count = 1000;
     answer.interrupted = true;
     for (int i = 0; i < 30; ++i)
-      answer.findings.one_sided.push_back(
+      answer.findings.single_kernel_findings.push_back(
           {wide, kWithPatch, {FindingId{FindingKind::check, "", std::to_string(i)}, {wide}}});
     answer.findings.differences.assign(30, sample_difference(state, 5));
-    answer.findings.differences[0].failure.name = answer.findings.differences[0].finding.seen = wide;
-    answer.findings.first_blamed = answer.findings.last_blamed = 30;
+    answer.findings.differences[0].example_failed_run.name = answer.findings.differences[0].finding.seen =
+        wide;
+    answer.findings.first_suspect_patch = answer.findings.last_suspect_patch = 30;
     for (int i = 0; i < 100; ++i)
-      answer.lines.push_back(line(i, std::vector<std::string>(i % 2 == 0 ? 0 : 1, "A.a")));
-    const std::string text = answer_text(answer);
-    EXPECT_EQ(text, xml_chars(text));
-    EXPECT_TRUE(text.ends_with(answer.repeat + "\n")) << text;
+      answer.changed_line_coverage.push_back(line(i, std::vector<std::string>(i % 2 == 0 ? 0 : 1, "A.a")));
+    const std::string text = format_patch_summary(answer);
+    EXPECT_EQ(text, to_valid_xml_text(text));
+    EXPECT_TRUE(text.ends_with(answer.repeat_command + "\n")) << text;
     std::istringstream in(text);
     size_t lines = 0;
     for (std::string one; std::getline(in, one); ++lines)
@@ -267,9 +272,10 @@ TEST(PatchAnswer, StaysWithinLineAndColumnLimits) {
 TEST(MailText, WrappedCommandRunsTheSame) {
   MailText text(20);
   const std::string word(30, 'x');
-  text.command("echo one two three four " + word + " end", "  ", 9);
+  text.add_shell_command("echo one two three four " + word + " end", "  ", 9);
   EXPECT_EQ(
-      run_program({"sh", "-c", fmt::format("{}", fmt::join(text.lines(), "\n"))}, Deadline::of_host(30s)).out,
+      run_program({"sh", "-c", fmt::format("{}", fmt::join(text.lines(), "\n"))}, Deadline::in_host_time(30s))
+          .out,
       "one two three four " + word + " end\n");
 }
 
@@ -277,9 +283,9 @@ TEST(MailText, QuotedArgumentIsWrappedOutsideItsQuotes) {
   const std::vector<std::string> words{"[PATCH v2] ocfs2: it's a  \\fix.eml", "two words", "$HOME"};
   for (size_t columns = 12; columns < 72; ++columns) {
     MailText text(columns);
-    text.command("printf %s/ " + shell_line(words), "  ", 99);
+    text.add_shell_command("printf %s/ " + shell_line(words), "  ", 99);
     const std::string command = fmt::format("{}", fmt::join(text.lines(), "\n"));
-    EXPECT_EQ(run_program({"sh", "-c", command}, Deadline::of_host(30s)).out,
+    EXPECT_EQ(run_program({"sh", "-c", command}, Deadline::in_host_time(30s)).out,
               fmt::format("{}/", fmt::join(words, "/")))
         << command;
   }

@@ -41,7 +41,7 @@ bool all_passed(const TrialResults& results) {
 
 }  // namespace
 
-std::optional<TrialResults> PatchMemory::without_patch(const std::string& key) const {
+std::optional<TrialResults> PatchCache::cached_base_result(const std::string& key) const {
   // The file holds a list, because earlier o2lab releases cached two results per case. Those releases also
   // cached failures, which are ignored here.
   const auto cached = read_cached_json<std::vector<TrialResults>>(cached_result_file(dir_, key));
@@ -49,27 +49,28 @@ std::optional<TrialResults> PatchMemory::without_patch(const std::string& key) c
   return cached.back();
 }
 
-void PatchMemory::keep_without_patch(const std::string& key, const TrialResults& results) const {
+void PatchCache::cache_base_result(const std::string& key, const TrialResults& results) const {
   if (!results.front().has_verdict()) return;
   write_cached_json(cached_result_file(dir_, key), all_passed(results) ? std::vector<TrialResults>(1, results)
                                                                        : std::vector<TrialResults>());
 }
 
-void PatchMemory::keep_callers(const std::vector<LineRun>& runs) const {
+void PatchCache::record_callers(const std::vector<LineCoverage>& runs) const {
   auto known = read_cached_json<KnownCallers>(dir_ / "callers.json");
-  for (const LineRun& run : runs)
-    known[run.where.file][run.where.function].insert(run.callers.begin(), run.callers.end());
+  for (const LineCoverage& run : runs)
+    known[run.changed_line.file][run.changed_line.function].insert(run.cases_entering_function.begin(),
+                                                                   run.cases_entering_function.end());
   write_cached_json(dir_ / "callers.json", known);
 }
 
-std::vector<std::string> PatchMemory::right_cases_first(std::vector<Candidate> cases,
-                                                        const std::vector<ChangedLine>& lines) const {
+std::vector<std::string> PatchCache::sort_by_relevance(std::vector<Candidate> cases,
+                                                       const std::vector<ChangedLine>& lines) const {
   auto known = read_cached_json<KnownCallers>(dir_ / "callers.json");
   std::set<std::pair<std::string, std::string>> functions;
   for (const ChangedLine& line : lines) functions.emplace(line.file, line.function);
   std::map<std::string, int> relevance;
   for (const Candidate& one : cases) {
-    const std::string text = lower_case(one.name + " " + one.about);
+    const std::string text = lower_case(one.name + " " + one.description);
     int& score = relevance[one.name];
     for (const auto& [file, function] : functions) {
       if (contains(text, fs::path(file).stem().native())) score = std::max(score, 1);
@@ -77,8 +78,8 @@ std::vector<std::string> PatchMemory::right_cases_first(std::vector<Candidate> c
         if (callers.contains(one.name)) score = std::max(score, name == function ? 3 : 2);
     }
   }
-  std::ranges::stable_sort(cases, {},
-                           [&](const Candidate& one) { return std::pair(-relevance[one.name], one.takes); });
+  std::ranges::stable_sort(
+      cases, {}, [&](const Candidate& one) { return std::pair(-relevance[one.name], one.duration); });
   std::vector<std::string> out;
   out.reserve(cases.size());
   for (const Candidate& one : cases) out.push_back(one.name);

@@ -10,41 +10,43 @@
 
 namespace o2lab {
 
-PatchProgress::PatchProgress(const PatchTrials& trials, size_t patches,
-                             const std::vector<PatchMemory::Candidate>& cases, int labs)
-    : trials_(trials), patches_(patches), labs_(labs) {
-  for (const PatchMemory::Candidate& one : cases) durations_[one.name] = one.takes;
+PatchProgress::PatchProgress(const PatchTrialScheduler& trials, size_t patches,
+                             const std::vector<PatchCache::Candidate>& cases, int labs)
+    : trials_(trials), patch_count_(patches), parallel_jobs_(labs) {
+  for (const PatchCache::Candidate& one : cases) case_durations_[one.name] = one.duration;
 }
 
-std::string PatchProgress::label(const PatchTrial& trial) const {
-  if (trial.step == PatchTrial::Step::search)
-    return fmt::format("with {} of {} patches", trial.patches, patches_);
-  std::string side =
-      fmt::format("{} the {}", trial.patches == 0 ? "without" : "with", patches_ == 1 ? "patch" : "series");
-  if (trial.step == PatchTrial::Step::look) return side;
-  return fmt::format("{}, pair {} of {}", side, trial.repetition, trials_.planned_pairs(trial.test));
+std::string PatchProgress::trial_label(const PatchTrial& trial) const {
+  if (trial.step == PatchTrial::Step::bisect)
+    return fmt::format("with {} of {} patches", trial.applied_patch_count, patch_count_);
+  std::string side = fmt::format("{} the {}", trial.applied_patch_count == 0 ? "without" : "with",
+                                 patch_count_ == 1 ? "patch" : "series");
+  if (trial.step == PatchTrial::Step::first_run) return side;
+  return fmt::format("{}, pair {} of {}", side, trial.repetition,
+                     trials_.estimated_run_pairs(trial.case_name));
 }
 
-std::string PatchProgress::time_left() const {
+std::string PatchProgress::format_time_left() const {
   Duration total{}, longest{};
   for (const auto& [test, count] : trials_.trials_left()) {
-    total += durations_.at(test) * count;
-    if (count > 0) longest = std::max(longest, durations_.at(test));
+    total += case_durations_.at(test) * count;
+    if (count > 0) longest = std::max(longest, case_durations_.at(test));
   }
   if (total == Duration::zero()) return "";
-  return fmt::format("; about {} left", roughly(std::max(total / labs_, longest)));
+  return fmt::format("; about {} left", approximate_duration(std::max(total / parallel_jobs_, longest)));
 }
 
-std::string PatchProgress::lines_after(const PatchTrial& trial, const CaseResult& result) {
-  durations_[trial.test] = result.waited();
-  std::string out = fmt::format("o2lab: {} ({}): {} after {}{}\n", trial.test, label(trial),
-                                name_of(result.verdict), human(result.waited()), time_left());
+std::string PatchProgress::format_finished_trial(const PatchTrial& trial, const CaseResult& result) {
+  case_durations_[trial.case_name] = result.waited();
+  std::string out = fmt::format("o2lab: {} ({}): {} after {}{}\n", trial.case_name, trial_label(trial),
+                                name_of(result.verdict), human(result.waited()), format_time_left());
   if (result.verdict != Verdict::pass)
-    out += fmt::format("       {}\n", one_line(main_failure_of(result), 160));
-  for (const Difference& one : trials_.preliminary(trial.test))
-    if (announced_.emplace(one.failure.full_name(), id_of(one.finding)).second)
-      out += fmt::format("o2lab: preliminary: {} fails only with the {}: {}\n", one.failure.full_name(),
-                         patches_ == 1 ? "patch" : "series", one_line(summary_of(one.finding), 160));
+    out += fmt::format("       {}\n", to_truncated_line(main_failure_of(result), 160));
+  for (const PatchDifference& one : trials_.unconfirmed_regressions(trial.case_name))
+    if (printed_findings_.emplace(one.example_failed_run.full_name(), id_of(one.finding)).second)
+      out += fmt::format("o2lab: preliminary: {} fails only with the {}: {}\n",
+                         one.example_failed_run.full_name(), patch_count_ == 1 ? "patch" : "series",
+                         to_truncated_line(summary_of(one.finding), 160));
   return out;
 }
 

@@ -17,8 +17,8 @@ namespace o2lab {
 
 namespace {
 
-std::vector<PatchMemory::Candidate> candidates_of(const PatchStrategy::Options& options) {
-  std::vector<PatchMemory::Candidate> out;
+std::vector<PatchCache::Candidate> candidates_of(const PatchStrategy::Options& options) {
+  std::vector<PatchCache::Candidate> out;
   for (const RegisteredCase* one : options.cases) {
     const auto known = options.durations.find(one->full_name());
     // Estimate the duration of a case that has never run here from its number of nodes.
@@ -31,22 +31,23 @@ std::vector<PatchMemory::Candidate> candidates_of(const PatchStrategy::Options& 
 }  // namespace
 
 std::string key_of_case(const RunOptions& run, const RegisteredCase& one) {
-  const std::string topology = topology_in(one.spec, run.topology);
+  const std::string topology = effective_topology_name(one.spec, run.topology);
   return fmt::format("{} {} {}\n{}", one.full_name(), topology,
                      load_image(run.repository, find_topology(topology).image).info.value("hash", ""),
                      read_file_or_empty(run.repository / one.spec.file));
 }
 
 PatchStrategy::PatchStrategy(const Options& options, const RunOptions& run, Kernels kernels,
-                             PatchMemory memory, Rounds::Fits fits, PatchAnswer& answer, const StopFd& stop)
+                             PatchCache memory, Rounds::Fits fits, PatchTestResult& answer,
+                             const StopFd& stop)
     : options_(options),
       run_(run),
       kernels_(std::move(kernels)),
       answer_(answer),
       stop_(stop),
       memory_(std::move(memory)),
-      trials_(options.trials, memory_.right_cases_first(candidates_of(options), kernels_.changed_lines)),
-      progress_(trials_, options.trials.patches, candidates_of(options), answer.labs),
+      trials_(options.trials, memory_.sort_by_relevance(candidates_of(options), kernels_.changed_lines)),
+      progress_(trials_, options.trials.patches, candidates_of(options), answer.parallel_jobs),
       fits_(std::move(fits)) {}
 
 const RegisteredCase& PatchStrategy::case_named(const std::string& test) const {
@@ -62,9 +63,9 @@ void PatchStrategy::on_start(WorkerPool& pool) {
   for (const RegisteredCase* one : options_.cases) {
     if (options_.is_suite) break;
     const std::string& key = keys_[one->full_name()] = run_key + "\n" + key_of_case(run_, *one);
-    const auto results = memory_.without_patch(key);
+    const auto results = memory_.cached_base_result(key);
     if (!results) continue;
-    trials_.know_without(one->full_name(), *results);
+    trials_.use_cached_base_result(one->full_name(), *results);
     ++cached;
   }
   std::vector<Trial> planned;
@@ -78,29 +79,29 @@ void PatchStrategy::on_start(WorkerPool& pool) {
 
 std::optional<Trial> PatchStrategy::next_trial(const Trial*) {
   const auto fits = [this](const std::string& test) { return fits_(running_, case_named(test)); };
-  while (const std::optional<PatchTrial> trial = trials_.next(fits)) {
-    const bool is_first_run = trial->step == PatchTrial::Step::look;
+  while (const std::optional<PatchTrial> trial = trials_.start_next_trial(fits)) {
+    const bool is_first_run = trial->step == PatchTrial::Step::first_run;
     std::string kernel;
     try {
-      kernel = is_first_run && trial->patches > 0 && !kernels_.with_probes.empty()
+      kernel = is_first_run && trial->applied_patch_count > 0 && !kernels_.with_probes.empty()
                    ? kernels_.with_probes
-                   : kernels_.build(trial->patches);
+                   : kernels_.build(trial->applied_patch_count);
     } catch (const Error& error) {
       if (error.kind() != ErrorKind::kernel) throw;
-      trials_.cannot_build(*trial);
+      trials_.record_build_failure(*trial);
       continue;
     }
     started_.push_back(*trial);
-    running_.push_back(&case_named(trial->test));
+    running_.push_back(&case_named(trial->case_name));
     // The repeated trials decide the result, so they run without probes and boot their nodes: trials from one
     // checkpoint would not be independent. Only one trial with the patches saves the state of a failure.
-    return Trial{.test = trial->test,
+    return Trial{.test = trial->case_name,
                  .repetition = trial->repetition,
                  .kernel = kernel,
                  .boots = !is_first_run,
-                 .known_red = trial->patches == 0 || trial->repetition != 1,
+                 .known_red = trial->applied_patch_count == 0 || trial->repetition != 1,
                  .side = static_cast<int>(started_.size() - 1),
-                 .label = progress_.label(*trial)};
+                 .label = progress_.trial_label(*trial)};
   }
   return std::nullopt;
 }
@@ -112,54 +113,54 @@ void PatchStrategy::on_result(const Trial& trial, CaseResult& result) {
   if (stop_.raised() && !result.has_verdict()) return;
   RunResult single_result;
   single_result.cases = {result};
-  const TrialResults results = with_tests(single_result, run_dir_).cases;
-  trials_.take(patch_trial, results);
+  const TrialResults results = with_suite_tests_as_cases(single_result, run_dir_).cases;
+  trials_.add_result(patch_trial, results);
   if (trial.kernel == kernels_.with_probes)
-    kernels_.probes.add_case_dir(trial.test, run_dir_ / result.folder());
-  if (patch_trial.patches == 0 && !options_.is_suite)
-    memory_.keep_without_patch(keys_.at(trial.test), results);
-  fmt::print(stderr, "{}", progress_.lines_after(patch_trial, result));
+    kernels_.probes.add_probe_logs_from_dir(trial.test, run_dir_ / result.folder());
+  if (patch_trial.applied_patch_count == 0 && !options_.is_suite)
+    memory_.cache_base_result(keys_.at(trial.test), results);
+  fmt::print(stderr, "{}", progress_.format_finished_trial(patch_trial, result));
 }
 
 /// Returns the commands of the case if it is a short script, or else the command that tries the patch with
 /// this case alone.
-std::vector<std::string> PatchStrategy::reproducer_for(const Difference& difference) {
-  const CaseSpec& spec = case_named(difference.test).spec;
+std::vector<std::string> PatchStrategy::reproducer_for(const PatchDifference& difference) {
+  const CaseSpec& spec = case_named(difference.case_name).spec;
   if (options_.is_suite) return {};
   const bool is_script = spec.file.ends_with(".sh");
   std::vector<std::string> steps;
   for (const std::string& line :
        split_lines(is_script ? read_file_or_empty(run_.repository / spec.file) : ""))
     if (const std::string step = trimmed(line); !step.empty() && step[0] != '#') steps.push_back(step);
-  const bool steps_fit =
-      std::ranges::all_of(steps, [](const std::string& step) { return step.size() <= kAnswerColumns - 2; });
+  const bool steps_fit = std::ranges::all_of(
+      steps, [](const std::string& step) { return step.size() <= kMaxSummaryColumns - 2; });
   if (!steps.empty() && steps.size() <= 3 && steps_fit) return steps;
   std::vector<std::string> words = options_.args_to_try_case;
-  words.push_back(is_script ? fs::proximate(run_.repository / spec.file).native() : difference.test);
-  return {typed_program() + " " + shell_line(words)};
+  words.push_back(is_script ? fs::proximate(run_.repository / spec.file).native() : difference.case_name);
+  return {invoked_program_name() + " " + shell_line(words)};
 }
 
 Strategy::Conclusion PatchStrategy::conclude(WorkerPool& pool) {
   answer_.findings = trials_.findings();
-  answer_.lines = kernels_.probes.runs();
+  answer_.changed_line_coverage = kernels_.probes.coverage();
   answer_.interrupted = pool.interrupted();
-  if (!answer_.interrupted) answer_.stopped = pool.fatal_error();
-  memory_.keep_callers(answer_.lines);
+  if (!answer_.interrupted) answer_.host_error = pool.fatal_error();
+  memory_.record_callers(answer_.changed_line_coverage);
   for (const bool worse : {false, true})
-    for (const Difference& one : answer_.findings.differences)
-      if (one.worse == worse && one.state == Difference::State::sure) {
-        answer_.way = reproducer_for(one);
+    for (const PatchDifference& one : answer_.findings.differences)
+      if (one.is_regression == worse && one.state == PatchDifference::State::confirmed) {
+        answer_.reproducer = reproducer_for(one);
         break;
       }
-  const std::string text = answer_text(answer_);
+  const std::string text = format_patch_summary(answer_);
   RunResult& result = pool.result();
   result.kernel.flavour =
       fmt::format("{} against {}", kernels_.build(options_.trials.patches), kernels_.build(0));
-  result.answers.push_back(one_line(text.substr(0, text.find("\n\n"))));
+  result.answers.push_back(to_truncated_line(text.substr(0, text.find("\n\n"))));
   result.statistics["sampling"] = "outcome";
-  return {.code = exit_code(verdict_on(answer_)),
+  return {.code = exit_code(overall_patch_verdict(answer_)),
           .code_is_final = true,
-          .files = {{"answer.txt", text}, {"try.json", json_text(answer_json(answer_), 2) + "\n"}},
+          .files = {{"answer.txt", text}, {"try.json", json_text(patch_result_json(answer_), 2) + "\n"}},
           .print_summary = false};
 }
 

@@ -20,12 +20,12 @@ namespace o2lab {
 /// that it boots.
 std::string key_of_case(const RunOptions& run, const RegisteredCase& one);
 
-/// PatchTrials decides what to run. This class converts its decisions to trials for the workers, caches
-/// results without the patches, and fills in the PatchAnswer.
+/// PatchTrialScheduler decides what to run. This class converts its decisions to trials for the workers,
+/// caches results without the patches, and fills in the PatchTestResult.
 class PatchStrategy : public Strategy {
  public:
   struct Options {
-    PatchTrials::Options trials;
+    PatchTrialScheduler::Options trials;
     std::vector<const RegisteredCase*> cases;
     std::map<std::string, Duration> durations;  ///< of each case in earlier runs
     bool is_suite = false;  ///< an external suite runs; its results are not cached, as its files may change
@@ -39,8 +39,8 @@ class PatchStrategy : public Strategy {
     LineProbes probes;
     std::string with_probes;  ///< name of the patched kernel with `probes`; empty if there are none
   };
-  PatchStrategy(const Options& options, const RunOptions& run, Kernels kernels, PatchMemory memory,
-                Rounds::Fits fits, PatchAnswer& answer, const StopFd& stop);
+  PatchStrategy(const Options& options, const RunOptions& run, Kernels kernels, PatchCache memory,
+                Rounds::Fits fits, PatchTestResult& answer, const StopFd& stop);
 
   void on_start(WorkerPool& pool) override;
   std::optional<Trial> next_trial(const Trial* last) override;
@@ -49,15 +49,15 @@ class PatchStrategy : public Strategy {
 
  private:
   const RegisteredCase& case_named(const std::string& test) const;
-  std::vector<std::string> reproducer_for(const Difference& difference);
+  std::vector<std::string> reproducer_for(const PatchDifference& difference);
 
   const Options options_;
   const RunOptions& run_;
   Kernels kernels_;
-  PatchAnswer& answer_;
+  PatchTestResult& answer_;
   const StopFd& stop_;
-  const PatchMemory memory_;
-  PatchTrials trials_;
+  const PatchCache memory_;
+  PatchTrialScheduler trials_;
   PatchProgress progress_;
   const Rounds::Fits fits_;
   std::vector<const RegisteredCase*> running_;

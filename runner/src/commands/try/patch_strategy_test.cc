@@ -26,13 +26,13 @@ class PatchStrategyTest : public StrategyTest {
     options.trials.patches = patches;
     options.cases = {&case_};
     answer_ = {};
-    answer_.posting.titles.assign(patches, "a patch");
+    answer_.posted_patches.titles.assign(patches, "a patch");
     const auto build = [this](size_t count) {
       if (count == not_compiling_) fail(ErrorKind::kernel, "does not compile");
       return std::to_string(count);
     };
     PatchStrategy strategy(
-        options, run_, {build, {}, LineProbes({}, {}), with_probes_}, PatchMemory(dir_.path() / "cache"),
+        options, run_, {build, {}, LineProbes({}, {}), with_probes_}, PatchCache(dir_.path() / "cache"),
         [](const auto&, const auto&) { return true; }, answer_, stop_);
     FakeWorkerPool& pool = make_pool(script, {.workers = 2}, Order::newest_first);
     strategy.on_start(pool);
@@ -45,7 +45,7 @@ class PatchStrategyTest : public StrategyTest {
 
   const RegisteredCase case_ = fake_case("Mount");
   RunOptions run_;
-  PatchAnswer answer_;
+  PatchTestResult answer_;
   std::string with_probes_;
   std::optional<size_t> not_compiling_;
 };
@@ -72,15 +72,15 @@ TEST_F(PatchStrategyTest, OnlyTheFirstRunUsesProbesAndRepetitionsBoot) {
 
 TEST_F(PatchStrategyTest, FindsThePatchThatBreaksTheCase) {
   EXPECT_EQ(try_patches(4, third_patch_breaks), 1);
-  EXPECT_EQ(answer_.findings.first_blamed, 3U);
-  EXPECT_EQ(answer_.findings.last_blamed, 3U);
+  EXPECT_EQ(answer_.findings.first_suspect_patch, 3U);
+  EXPECT_EQ(answer_.findings.last_suspect_patch, 3U);
 }
 
 TEST_F(PatchStrategyTest, KernelThatDoesNotCompileWidensTheBlame) {
   not_compiling_ = 2;
   EXPECT_EQ(try_patches(4, third_patch_breaks), 1);
-  EXPECT_EQ(answer_.findings.first_blamed, 2U);
-  EXPECT_EQ(answer_.findings.last_blamed, 3U);
+  EXPECT_EQ(answer_.findings.first_suspect_patch, 2U);
+  EXPECT_EQ(answer_.findings.last_suspect_patch, 3U);
 }
 
 }  // namespace o2lab::patch_strategy_test

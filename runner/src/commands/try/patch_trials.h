@@ -17,64 +17,66 @@ namespace o2lab {
 /// One run of a case on the base kernel with the first `patches` patches applied.
 struct PatchTrial {
   enum class Step {
-    look,    ///< run each case once with and once without the patches
-    repeat,  ///< repeat a case whose results differed, with and without the patches
-    search,  ///< bisect the series for the patch that causes a failure
+    first_run,  ///< run each case once with and once without the patches
+    repeat,     ///< repeat a case whose results differed, with and without the patches
+    bisect,     ///< bisect the series for the patch that causes a failure
   };
-  std::string test;
-  Step step = Step::look;
-  size_t patches = 0;
+  std::string case_name;
+  Step step = Step::first_run;
+  size_t applied_patch_count = 0;
   unsigned repetition = 0;  ///< shared by a run with the patches and its partner without
 };
 
 /// The combined results of all trials.
 struct PatchFindings {
-  std::vector<Difference> differences;
-  std::vector<OneSidedFinding> one_sided;
-  std::vector<std::string> compared;    ///< cases with a verdict both with and without the patches
-  std::vector<std::string> fail_alike;  ///< cases that failed both with and without the patches
-  std::vector<CaseResult> unjudged;     ///< infrastructure errors, and cases skipped on only one kernel
-  std::vector<std::string> unreached;   ///< they fail with the patches; without, the suite ends before them
-  size_t not_run = 0;                   ///< number of cases not yet run when `o2lab try` ended
-  bool none_passed = false;             ///< no case or test passed, with or without the patches
-  std::string first_failure;            ///< first failure with the patches; empty if there is none
-  int least_nodes = 0, most_nodes = 0;
+  std::vector<PatchDifference> differences;
+  std::vector<SingleKernelFinding> single_kernel_findings;
+  std::vector<std::string> compared_cases;  ///< cases with a verdict both with and without the patches
+  std::vector<std::string> failed_on_both;  ///< cases that failed both with and without the patches
+  std::vector<CaseResult>
+      results_without_verdict;  ///< infrastructure errors, and cases skipped on only one kernel
+  std::vector<std::string>
+      failing_tests_not_run_on_base;  ///< they fail with the patches; without, the suite ends before them
+  size_t cases_not_run = 0;           ///< number of cases not yet run when `o2lab try` ended
+  bool none_passed = false;           ///< no case or test passed, with or without the patches
+  std::string first_failure;          ///< first failure with the patches; empty if there is none
+  int min_nodes = 0, max_nodes = 0;
   /// The range of patches that contains the cause of the first confirmed regression. Patches are numbered
   /// from 1; 0 means unknown.
-  size_t first_blamed = 0, last_blamed = 0;
+  size_t first_suspect_patch = 0, last_suspect_patch = 0;
 };
 
 /// Decides which trial `o2lab try` runs next, and evaluates the results. The caller runs the trials.
-class PatchTrials {
+class PatchTrialScheduler {
  public:
   struct Options {
     size_t patches = 1;
     /// The maximum number of repetitions of one case; each is a pair of runs, with and without the patches.
     /// If the failure never recurs, only a quarter of this number is run.
-    unsigned most_pairs = 20;
+    unsigned max_pairs = 20;
     bool keep_going = false;  ///< run all cases even after a confirmed regression
     uint64_t seed = 0;
   };
   /// `cases` holds the names of the cases, in the order in which they should run.
-  PatchTrials(const Options& options, const std::vector<std::string>& cases);
+  PatchTrialScheduler(const Options& options, const std::vector<std::string>& cases);
 
   /// Uses a cached result instead of the first run of this case without the patches.
-  void know_without(const std::string& test, const TrialResults& results);
+  void use_cached_base_result(const std::string& test, const TrialResults& results);
   /// Returns the next trial and marks it as running. Returns nothing if running trials must finish first, or
   /// if all trials are done. `fits` returns whether the host has the resources for the named case now.
-  std::optional<PatchTrial> next(const std::function<bool(const std::string&)>& fits = {});
-  void take(const PatchTrial& trial, const TrialResults& results);
+  std::optional<PatchTrial> start_next_trial(const std::function<bool(const std::string&)>& fits = {});
+  void add_result(const PatchTrial& trial, const TrialResults& results);
   /// Cancels a bisection trial because its kernel does not compile. The bisection then skips that step.
-  void cannot_build(const PatchTrial& trial);
-  bool answered() const { return running_ == 0 && !choose(); }
+  void record_build_failure(const PatchTrial& trial);
+  bool is_done() const { return running_trial_count_ == 0 && !choose_next_trial(); }
   PatchFindings findings() const;
 
   /// Returns the failures of this case that occurred in every run with the patches and in none without, but
   /// are not yet confirmed.
-  std::vector<Difference> preliminary(const std::string& test) const;
+  std::vector<PatchDifference> unconfirmed_regressions(const std::string& test) const;
   /// Estimates how often this case will be repeated with and without the patches, if its failure rates stay
   /// the same.
-  unsigned planned_pairs(const std::string& test) const;
+  unsigned estimated_run_pairs(const std::string& test) const;
   /// Estimates the number of unfinished trials for each case.
   std::map<std::string, unsigned> trials_left() const;
 
@@ -91,30 +93,30 @@ class PatchTrials {
     const TrialResults* first_run(size_t side) const;
   };
 
-  Case& case_of(const std::string& test);
-  const Case& case_of(const std::string& test) const;
-  unsigned pair_limit(const Difference& difference) const;
+  Case& case_named(const std::string& test);
+  const Case& case_named(const std::string& test) const;
+  unsigned max_run_pairs_for(const PatchDifference& difference) const;
   /// If several cases show the same findings, only one of them is repeated. Returns that case's difference if
   /// it is confirmed or still being repeated. Returns null if `difference` needs its own repetitions.
-  const Difference* representative(const Difference& difference) const;
-  bool needs_pairs(const Difference& difference) const;
-  std::optional<PatchTrial> choose() const;
-  std::optional<PatchTrial> choose_repeat(bool worse) const;
+  const PatchDifference* same_difference_in_repeated_case(const PatchDifference& difference) const;
+  bool needs_more_repetitions(const PatchDifference& difference) const;
+  std::optional<PatchTrial> choose_next_trial() const;
+  std::optional<PatchTrial> choose_repetition_trial(bool worse) const;
   std::optional<PatchTrial> choose_first_run() const;
-  std::optional<PatchTrial> choose_search() const;
+  std::optional<PatchTrial> choose_bisect_trial() const;
   void start_bisect_if_confirmed(const Case& one);
-  void add_search_result(const PatchTrial& trial, const TrialResults& results);
-  void add_case(const Case& one, PatchFindings& out) const;
-  void add_findings_of_search(const Case& one, PatchFindings& out) const;
+  void add_bisect_result(const PatchTrial& trial, const TrialResults& results);
+  void add_case_to_findings(const Case& one, PatchFindings& out) const;
+  void add_findings_from_bisection(const Case& one, PatchFindings& out) const;
   void add_differences(PatchFindings& out) const;
 
   const Options options_;
   std::vector<Case> cases_;
-  std::optional<Difference> regression_;  ///< the first confirmed regression
-  std::optional<NoisyBisect> search_;
-  std::vector<PatchRun> search_runs_;
-  unsigned searches_ = 0;
-  int running_ = 0;
+  std::optional<PatchDifference> regression_;  ///< the first confirmed regression
+  std::optional<NoisyBisect> bisection_;
+  std::vector<PatchRun> bisection_runs_;
+  unsigned bisection_trial_count_ = 0;
+  int running_trial_count_ = 0;
 };
 
 }  // namespace o2lab

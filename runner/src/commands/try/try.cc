@@ -26,36 +26,37 @@ namespace {
 
 struct TryArguments : RunArguments {
   std::vector<std::string> inputs;
-  std::string base = kUsualBase;
+  std::string base = kDefaultBase;
   std::string watch;
   bool whole = false, json = false;
-  PatchTrials::Options trials;
+  PatchTrialScheduler::Options trials;
 };
 
 /// Returns why a case cannot give a meaningful result on this base kernel, or an empty string if it can.
-std::string base_skip_reason(const RunOptions& run, const CaseSpec& spec) {
+std::string skip_reason_on_base_kernel(const RunOptions& run, const CaseSpec& spec) {
   const std::string flavour = load_kernel(run.repository, run.flavour).info.value("flavour", "");
-  if (flavour_in(spec, flavour) != flavour) return fmt::format("needs the kernel {}", spec.flavour);
+  if (effective_flavour(spec, flavour) != flavour) return fmt::format("needs the kernel {}", spec.flavour);
   CaseSpec as_run = spec;
   as_run.flavour.clear();
-  const std::string why = lacks(run.repository, run.flavour, spec);
-  return why.empty() ? why_skipped(run, as_run) : why;
+  const std::string why = unsuitable_kernel_reason(run.repository, run.flavour, spec);
+  return why.empty() ? case_skip_reason(run, as_run) : why;
 }
 
 /// Returns true if the kernel source file `path` is executed only by cases on the "dlm" cluster stack. The
 /// default cases do not cover fs/dlm, fs/gfs2 or OCFS2's glue to fs/dlm.
-bool needs_dlm(const std::string& path) {
+bool is_only_covered_by_dlm_stack(const std::string& path) {
   return path.starts_with("fs/dlm/") || path.starts_with("fs/gfs2/") || path == "fs/ocfs2/stack_user.c";
 }
 
 /// Returns the cluster stack and the file systems whose cases execute the changed kernel files `paths`. The
 /// result is empty if the default cases suffice.
-StackChoice stack_for_paths(const std::vector<std::string>& paths) {
+StackChoice cluster_stack_for_changed_files(const std::vector<std::string>& paths) {
   const auto changes = [&](const char* directory) {
-    return std::ranges::any_of(
-        paths, [&](const std::string& path) { return needs_dlm(path) && path.starts_with(directory); });
+    return std::ranges::any_of(paths, [&](const std::string& path) {
+      return is_only_covered_by_dlm_stack(path) && path.starts_with(directory);
+    });
   };
-  if (std::ranges::none_of(paths, needs_dlm)) return {};
+  if (std::ranges::none_of(paths, is_only_covered_by_dlm_stack)) return {};
   StackChoice choice{{"dlm"}, {}};
   if (changes("fs/dlm/") || changes("fs/gfs2/")) choice.file_systems.emplace_back("gfs2");
   if (changes("fs/dlm/") || changes("fs/ocfs2/")) choice.file_systems.emplace_back("ocfs2");
@@ -67,22 +68,23 @@ CasesToTry cases_to_try(const TryArguments& arguments, const RunArguments& optio
                         const std::vector<std::string>& paths) {
   const bool by_paths = options.patterns.empty();
   const StackChoice stack =
-      by_paths ? stack_for_paths(paths) : StackChoice{options.stacks, options.file_systems};
+      by_paths ? cluster_stack_for_changed_files(paths) : StackChoice{options.stacks, options.file_systems};
   std::vector<std::string> names;
-  if (by_paths) names = choose_stacks(stack, {}, options.selection != "lab-test");
-  if (!by_paths || !std::ranges::all_of(paths, needs_dlm))
+  if (by_paths) names = select_case_variants(stack, {}, options.selection != "lab-test");
+  if (!by_paths || !std::ranges::all_of(paths, is_only_covered_by_dlm_stack))
     for (const std::string& name : default_cases)
       if (std::ranges::count(names, name) == 0) names.push_back(name);
   CasesToTry out;
-  // choose_stacks() registers new cases, which invalidates pointers to registered cases. This loop must
-  // therefore run before the next loop stores such pointers.
+  // select_case_variants() registers new cases, which invalidates pointers to registered cases. This loop
+  // must therefore run before the next loop stores such pointers.
   if (options.selection == "lab-test")
-    for (const std::string& name : choose_stacks(stack, {}, true))
-      if (std::ranges::count(names, name) == 0 && base_skip_reason(run, find_case(name)->spec).empty())
+    for (const std::string& name : select_case_variants(stack, {}, true))
+      if (std::ranges::count(names, name) == 0 &&
+          skip_reason_on_base_kernel(run, find_case(name)->spec).empty())
         ++out.further;
   for (const std::string& name : names) {
     const RegisteredCase* one = find_case(name);
-    if (const std::string why = base_skip_reason(run, one->spec); why.empty())
+    if (const std::string why = skip_reason_on_base_kernel(run, one->spec); why.empty())
       out.cases.push_back(one);
     else
       ++out.left_out[why];
@@ -98,9 +100,9 @@ CasesToTry cases_to_try(const TryArguments& arguments, const RunArguments& optio
   return out;
 }
 
-std::vector<std::string> options_to_repeat(const TryArguments& options) {
+std::vector<std::string> options_for_repeat_command(const TryArguments& options) {
   std::vector<std::string> out;
-  if (options.base != kUsualBase) out.insert(out.end(), {"--base", options.base});
+  if (options.base != kDefaultBase) out.insert(out.end(), {"--base", options.base});
   if (options.whole) out.emplace_back("--whole");
   for (auto word = options.line.args.begin(); word != options.line.args.end() && *word != "--"; ++word)
     for (const std::string name :
@@ -113,22 +115,22 @@ std::vector<std::string> options_to_repeat(const TryArguments& options) {
   return out;
 }
 
-std::string format_answer(const PatchAnswer& answer, bool json) {
-  return json ? json_text(answer_json(answer), 2) + "\n" : answer_text(answer);
+std::string format_patch_result(const PatchTestResult& answer, bool json) {
+  return json ? json_text(patch_result_json(answer), 2) + "\n" : format_patch_summary(answer);
 }
 
-int answer_mails_in(const fs::path& dir, const TrySetup& setup, bool json, const StopFd& stop) {
+int watch_and_test_patch_mails(const fs::path& dir, const TrySetup& setup, bool json, const StopFd& stop) {
   const auto read = [&](const std::vector<std::string>& files) {
     const TemporaryDir scratch(cache_dir() / "try/work");
     return read_posting(setup.run.repository, files, scratch.path(), stop);
   };
-  WatchedFolder folder(dir, read);
+  WatchedMailDirectory folder(dir, read);
   fmt::print(
       stderr,
       "o2lab: watching {} for patch mails; the test result for each mail is written to NAME.answer; press Ctrl-C to stop\n",
       dir.native());
   while (!stop.raised()) {
-    const std::vector<std::string> mails = folder.next(fs::file_time_type::clock::now());
+    const std::vector<std::string> mails = folder.next_untested_mails(fs::file_time_type::clock::now());
     if (mails.empty()) {
       pollfd wake{stop.get(), POLLIN, 0};
       ::poll(&wake, 1, 1000);
@@ -136,25 +138,26 @@ int answer_mails_in(const fs::path& dir, const TrySetup& setup, bool json, const
     }
     std::string text, verdict;
     try {
-      const PatchAnswer answer = try_patch(setup, mails, stop);
+      const PatchTestResult answer = try_patch(setup, mails, stop);
       if (answer.interrupted) break;
       // After a host error, no .answer file is written, so that the next `o2lab try --watch` retries the
       // mail.
-      if (verdict_on(answer) == PatchVerdict::host_failed && !answer.stopped.empty()) return 3;
-      text = format_answer(answer, json);
-      verdict = answer_text(answer);
+      if (overall_patch_verdict(answer) == PatchVerdict::host_failed && !answer.host_error.empty()) return 3;
+      text = format_patch_result(answer, json);
+      verdict = format_patch_summary(answer);
     } catch (const Error& error) {
       if (error.kind() != ErrorKind::input) throw;
-      verdict = fmt::format("Not tried: {}\n", valid_utf8(error.what()));
-      text = json ? json_text(
-                        nlohmann::json{
-                            {"schema", kTrySchema}, {"verdict", "no_patch"}, {"exit", 2}, {"text", verdict}},
-                        2) +
+      verdict = fmt::format("Not tried: {}\n", to_valid_utf8(error.what()));
+      text = json ? json_text(nlohmann::json{{"schema", kTryJsonSchemaVersion},
+                                             {"verdict", "no_patch"},
+                                             {"exit", 2},
+                                             {"text", verdict}},
+                              2) +
                         "\n"
                   : verdict;
     }
-    for (const std::string& mail : mails) write_file(WatchedFolder::answer_of(mail), text);
-    fmt::print("{}: {}\n", WatchedFolder::answer_of(mails.front()).native(),
+    for (const std::string& mail : mails) write_file(WatchedMailDirectory::result_file_for(mail), text);
+    fmt::print("{}: {}\n", WatchedMailDirectory::result_file_for(mails.front()).native(),
                verdict.substr(0, verdict.find('\n')));
     std::fflush(stdout);
   }
@@ -162,34 +165,35 @@ int answer_mails_in(const fs::path& dir, const TrySetup& setup, bool json, const
 }
 
 int run_try(const TryArguments& arguments, const StopFd& stop) {
-  std::optional<SuiteOfUser> suite;
+  std::optional<ExternalSuite> suite;
   if (!arguments.suite.empty()) suite.emplace(arguments, stop);
   const RunArguments& options = suite ? suite->options() : arguments;
   std::vector<std::string> default_cases;
-  for (const RegisteredCase* one : wanted_cases(options)) default_cases.push_back(one->full_name());
+  for (const RegisteredCase* one : cases_selected_by(options)) default_cases.push_back(one->full_name());
   TrySetup setup{.run = options.run,
-                 .limits = limits_of(options),
+                 .limits = pool_limits_for(options),
                  .strategy = {.trials = arguments.trials,
                               .cases = {},
-                              .durations = last_durations(options.run.results),
+                              .durations = latest_case_durations(options.run.results_dir),
                               .is_suite = suite.has_value()},
                  .base = arguments.base,
                  .whole = arguments.whole,
                  .unattended = !arguments.watch.empty(),
-                 .make_ready =
+                 .prepare_run =
                      [&] {
-                       make_ready(options.run, stop);
+                       prepare_run(options.run, stop);
                        load_image(options.run.repository, "default");
                      },
                  .cases =
                      [&](const RunOptions& run, const std::vector<std::string>& paths) {
                        return cases_to_try(arguments, options, default_cases, run, paths);
                      },
-                 .typed_options = options_to_repeat(arguments)};
-  if (!arguments.watch.empty()) return answer_mails_in(arguments.watch, setup, arguments.json, stop);
-  const PatchAnswer answer = try_patch(setup, arguments.inputs, stop);
-  fmt::print("{}", format_answer(answer, arguments.json));
-  return answer.interrupted ? kInterrupted : exit_code(verdict_on(answer));
+                 .typed_options = options_for_repeat_command(arguments)};
+  if (!arguments.watch.empty())
+    return watch_and_test_patch_mails(arguments.watch, setup, arguments.json, stop);
+  const PatchTestResult answer = try_patch(setup, arguments.inputs, stop);
+  fmt::print("{}", format_patch_result(answer, arguments.json));
+  return answer.interrupted ? kInterrupted : exit_code(overall_patch_verdict(answer));
 }
 
 }  // namespace
@@ -212,45 +216,46 @@ int try_command(Args& args) {
       .one_of({"lab-test", "all"})
       .shows_default();
   add_stack_options(args, options.stacks, options.file_systems);
-  args.flag("--keep-going", options.trials.keep_going, "Run all cases even after a regression is confirmed");
-  int pairs = static_cast<int>(options.trials.most_pairs);
+  args.add_flag("--keep-going", options.trials.keep_going,
+                "Run all cases even after a regression is confirmed");
+  int pairs = static_cast<int>(options.trials.max_pairs);
   args.add(
           "--pairs", pairs,
           "If a case has different results with and without the patches, repeat it at most this many times on each kernel")
-      .from(pairs, 1000000)
+      .in_range(pairs, 1000000)
       .shows_default();
-  const Args::Option whole =
-      args.flag("--whole", options.whole,
-                "Build complete kernels, which is needed for a patch outside fs/ocfs2, fs/dlm and fs/gfs2");
+  const Args::Option whole = args.add_flag(
+      "--whole", options.whole,
+      "Build complete kernels, which is needed for a patch outside fs/ocfs2, fs/dlm and fs/gfs2");
   args.add("--watch", options.watch,
            "Test each mail that appears in this directory, and write the result to NAME.answer next to it")
-      .existing_folder()
+      .existing_directory()
       .excludes(whole);
-  args.flag("--json", options.json, "Print the result as JSON, with every case and line");
+  args.add_flag("--json", options.json, "Print the result as JSON, with every case and line");
   args.add("--jobs", options.jobs, "Run N cases in parallel. Default: as many as this host has resources for")
-      .from(1, 16);
+      .in_range(1, 16);
   args.add("--seed", options.run.seed, "Seed for all random choices. Default: derived from the clock");
   args.add("--topology", options.run.topology, "As for `o2lab run`");
   add_host_options(args, options.run);
   add_suite_options(args, options);
-  args.footer(
+  args.set_help_footer(
       "Exit code: 0 no difference or a fix, 1 regression, 2 does not apply or compile, 3 host error, 4 inconclusive.");
   if (!args.parse()) return 0;
   if (options.inputs.empty() == options.watch.empty())
     fail(ErrorKind::input, "try: give either patch files or --watch DIRECTORY: see {} try --help",
-         typed_program());
-  refuse_gtest_choice("try");
-  check_suite(options);
-  options.trials.most_pairs = static_cast<unsigned>(pairs);
+         invoked_program_name());
+  reject_gtest_selection("try");
+  validate_suite_options(options);
+  options.trials.max_pairs = static_cast<unsigned>(pairs);
   const bool has_topology = !options.run.topology.empty();
   // Cases that the user names run even if they are nightly cases.
   if (!options.patterns.empty()) options.selection = "all";
-  if (options.suite.empty()) choose_cases(options, options.run);
-  refuse_unknown(options.patterns);
-  settle(options.run, args.line());
-  options.line = args.line();
+  if (options.suite.empty()) load_and_select_cases(options, options.run);
+  reject_unknown_patterns(options.patterns);
+  normalize_run_options(options.run, args.command_line());
+  options.line = args.command_line();
   if (!has_topology && options.suite.empty()) options.run.topology = default_topology(options, options.run);
-  return supervised([&](const StopFd& stop) { return run_try(options, stop); });
+  return run_supervised([&](const StopFd& stop) { return run_try(options, stop); });
 }
 
 }  // namespace o2lab

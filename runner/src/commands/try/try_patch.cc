@@ -30,7 +30,7 @@ std::string read_pipe(const std::string& input, const StopFd& stop) {
   const UniqueFd fd(input == "-" ? ::dup(STDIN_FILENO) : ::open(input.c_str(), O_RDONLY | O_CLOEXEC));
   if (!fd || ::isatty(fd.get()) == 1)
     fail(ErrorKind::input, "{}: neither a pipe nor a file: use, for example, b4 am -o- ID | {} try -", input,
-         typed_program());
+         invoked_program_name());
   std::string text;
   std::array<char, 65536> bytes{};
   while (text.size() <= kMaxMailBytes) {
@@ -89,9 +89,10 @@ PatchStrategy::Kernels prepare_kernels(const fs::path& repository, PostingKernel
   const fs::path patched_dir = load_kernel(repository, patched.name()).dir;
   PatchStrategy::Kernels kernels{
       [&builds](size_t count) { return builds.kernel(count); }, lines,
-      LineProbes(lines, places_of(patched_dir / "modules", LineProbes::wanted(lines))), ""};
+      LineProbes(lines, find_line_addresses(patched_dir / "modules", LineProbes::lines_to_locate(lines))),
+      ""};
   if (kernels.probes.empty()) return kernels;
-  const fs::path dir = kernels.probes.add_to_kernel(patched_dir);
+  const fs::path dir = kernels.probes.copy_kernel_with_probe_script(patched_dir);
   kernels.with_probes = patched.with_probes().name();
   const fs::path link = patched.with_probes().dir(repository);
   fs::remove(link);
@@ -112,62 +113,63 @@ std::vector<std::string> args_to_try_case(const TrySetup& setup, const std::vect
   std::error_code ignored;
   const bool one_file = inputs.size() == 1 && fs::is_regular_file(inputs.front(), ignored);
   std::vector<std::string> out{"try", one_file ? fs::path(inputs.front()).filename().native() : "PATCH"};
-  if (setup.base != kUsualBase) out.insert(out.end(), {"--base", setup.base});
+  if (setup.base != kDefaultBase) out.insert(out.end(), {"--base", setup.base});
   if (setup.whole) out.emplace_back("--whole");
   // The default depends on the host and on the other cases.
-  out.insert(out.end(),
-             {"--topology", setup.run.topology.empty() ? std::string(kShortTimeouts) : setup.run.topology,
-              "--cases"});
+  out.insert(
+      out.end(),
+      {"--topology", setup.run.topology.empty() ? std::string(kShortTimeoutsTopology) : setup.run.topology,
+       "--cases"});
   return out;
 }
 
-PatchAnswer try_patch(const TrySetup& setup, const std::vector<std::string>& inputs, const StopFd& stop) {
+PatchTestResult try_patch(const TrySetup& setup, const std::vector<std::string>& inputs, const StopFd& stop) {
   RunOptions run = setup.run;
   PostingKernels builds(KernelBuilder(run.repository, stop), setup.base, setup.whole);
-  PatchAnswer answer;
-  answer.base = setup.base;
-  answer.labs = setup.limits.workers;
-  answer.cpus = std::max(1U, std::thread::hardware_concurrency());
+  PatchTestResult answer;
+  answer.base_kernel_name = setup.base;
+  answer.parallel_jobs = setup.limits.workers;
+  answer.host_cpu_count = std::max(1U, std::thread::hardware_concurrency());
   std::vector<std::string> words{"try"};
   for (const auto* part : {&inputs, &setup.typed_options})
     words.insert(words.end(), part->begin(), part->end());
-  answer.repeat = typed_program() + " " + shell_line(words);
+  answer.repeat_command = invoked_program_name() + " " + shell_line(words);
 
-  answer.posting = read_inputs(run.repository, inputs, builds.work_dir(), stop);
-  answer.fit = builds.apply(answer.posting);
-  if (answer.fit.outcome != "applies") return answer;
-  for (const std::string& path : answer.fit.paths)
-    if (setup.unattended && !path.ends_with(".c") && !path.ends_with(".h")) answer.held_back = path;
-  if (!answer.held_back.empty()) return answer;
+  answer.posted_patches = read_inputs(run.repository, inputs, builds.work_dir(), stop);
+  answer.apply_result = builds.apply(answer.posted_patches);
+  if (answer.apply_result.outcome != "applies") return answer;
+  for (const std::string& path : answer.apply_result.paths)
+    if (setup.unattended && !path.ends_with(".c") && !path.ends_with(".h")) answer.unsafe_build_file = path;
+  if (!answer.unsafe_build_file.empty()) return answer;
 
   PatchStrategy::Options options = setup.strategy;
-  options.trials.patches = answer.posting.titles.size();
+  options.trials.patches = answer.posted_patches.titles.size();
   options.trials.seed = run.seed;
   options.args_to_try_case = args_to_try_case(setup, inputs);
-  setup.make_ready();
+  setup.prepare_run();
   run.flavour = builds.kernel(0);
   const KernelBuild base = load_kernel(run.repository, run.flavour);
-  answer.base = base_as_built(setup.base, base.info.value("flavour", "stock"));
-  answer.version = base.release.substr(0, base.release.find('+'));
+  answer.base_kernel_name = base_as_built(setup.base, base.info.value("flavour", "stock"));
+  answer.linux_version = base.release.substr(0, base.release.find('+'));
   answer.base_description = describe(base);
-  const CasesToTry chosen = setup.cases(run, answer.fit.paths);
+  const CasesToTry chosen = setup.cases(run, answer.apply_result.paths);
   options.cases = chosen.cases;
   try {
-    answer.warnings = builds.new_warnings(options.trials.patches);
+    answer.compiler_warnings = builds.new_warnings(options.trials.patches);
   } catch (const Error& error) {
     if (error.kind() != ErrorKind::kernel) throw;
     answer.compile_error = compiler_message(error.what());
     return answer;
   }
-  answer.same_kernel =
+  answer.kernel_identical_to_base =
       have_same_binaries(base.dir, load_kernel(run.repository, builds.kernel(options.trials.patches)).dir);
-  if (answer.same_kernel) return answer;
-  answer.cases_left_out = chosen.left_out;
-  answer.further_cases = chosen.further;
+  if (answer.kernel_identical_to_base) return answer;
+  answer.skipped_cases_by_reason = chosen.left_out;
+  answer.unselected_case_count = chosen.further;
   // Shrinking the fault schedule does not help to compare two kernels.
-  run.shrink = 0;
+  run.max_shrink_tries = 0;
   PatchStrategy strategy(options, run, prepare_kernels(run.repository, builds, options.trials.patches),
-                         PatchMemory(cache_dir() / "try"), fits_this_host(with_real_flavour(run)), answer,
+                         PatchCache(cache_dir() / "try"), fits_this_host(with_real_flavour(run)), answer,
                          stop);
   run_trials(strategy, run, setup.limits, stop);
   return answer;

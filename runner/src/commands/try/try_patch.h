@@ -12,11 +12,11 @@ namespace o2lab {
 
 struct CasesToTry {
   std::vector<const RegisteredCase*> cases;
-  std::map<std::string, size_t> left_out;  ///< see PatchAnswer::cases_left_out
-  size_t further = 0;                      ///< see PatchAnswer::further_cases
+  std::map<std::string, size_t> left_out;  ///< see PatchTestResult::cases_left_out
+  size_t further = 0;                      ///< see PatchTestResult::further_cases
 };
 
-inline constexpr const char* kUsualBase = "stock@none";
+inline constexpr const char* kDefaultBase = "stock@none";
 
 /// The settings that apply to every posting of one `o2lab try` command.
 struct TrySetup {
@@ -28,7 +28,7 @@ struct TrySetup {
   /// refuse patches to files other than C sources, because the build would execute them
   bool unattended = false;
   /// Throws if this host cannot run nodes.
-  std::function<void()> make_ready;
+  std::function<void()> prepare_run;
   /// Returns the cases for a patch that changes these paths, on the kernel `run.flavour`.
   std::function<CasesToTry(const RunOptions& run, const std::vector<std::string>& paths)> cases;
   std::vector<std::string> typed_options;  ///< the options that a user needs to repeat the command
@@ -43,6 +43,6 @@ std::vector<std::string> args_to_try_case(const TrySetup& setup, const std::vect
 
 /// Reads, applies, builds and tests a posting. `inputs` are files and directories, or - for standard input.
 /// Throws an input error if an input is not a patch.
-PatchAnswer try_patch(const TrySetup& setup, const std::vector<std::string>& inputs, const StopFd& stop);
+PatchTestResult try_patch(const TrySetup& setup, const std::vector<std::string>& inputs, const StopFd& stop);
 
 }  // namespace o2lab

@@ -53,7 +53,7 @@ TEST(TryPatch, CommandToRepeatACaseNeedsOnlyThePatchFile) {
   const TemporaryDir mails(fs::temp_directory_path());
   write_file(mails.path() / "fix.eml", "");
   TrySetup setup;
-  setup.base = kUsualBase;
+  setup.base = kDefaultBase;
   EXPECT_EQ(shell_line(args_to_try_case(setup, {mails.path() / "fix.eml"})),
             "try fix.eml --topology short --cases");
   setup.base = "7.3";

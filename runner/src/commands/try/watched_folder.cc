@@ -20,41 +20,41 @@ bool may_be_mail(const fs::directory_entry& entry) {
 
 }  // namespace
 
-std::string WatchedFolder::incomplete_series_id(const std::string& file, fs::file_time_type changed) {
-  if (const auto at = seen_.find(file); at != seen_.end() && at->second.changed == changed)
+std::string WatchedMailDirectory::incomplete_series_id(const std::string& file, fs::file_time_type changed) {
+  if (const auto at = scanned_files_.find(file); at != scanned_files_.end() && at->second.changed == changed)
     return at->second.posting;
-  complete_.clear();
+  series_completeness_cache_.clear();
   std::string posting;
   try {
-    const Posting read = read_({file});
+    const Posting read = read_patches_({file});
     if (!read.missing.empty()) posting = read.posting;
   } catch (const Error& error) {
     // A file without a valid patch is treated as not belonging to any series. The error is reported later, in
     // the file's .answer file.
     if (error.kind() != ErrorKind::input) throw;
   }
-  seen_[file] = {changed, posting};
+  scanned_files_[file] = {changed, posting};
   return posting;
 }
 
-bool WatchedFolder::is_complete_series(const std::vector<std::string>& files) {
-  if (complete_.contains(files)) return complete_[files];
+bool WatchedMailDirectory::is_complete_series(const std::vector<std::string>& files) {
+  if (series_completeness_cache_.contains(files)) return series_completeness_cache_[files];
   try {
-    return complete_[files] = read_(files).missing.empty();
+    return series_completeness_cache_[files] = read_patches_(files).missing.empty();
   } catch (const Error& error) {
     if (error.kind() != ErrorKind::input) throw;
     return true;
   }
 }
 
-std::vector<std::string> WatchedFolder::next(fs::file_time_type now) {
+std::vector<std::string> WatchedMailDirectory::next_untested_mails(fs::file_time_type now) {
   std::vector<std::pair<fs::file_time_type, std::string>> waiting;
   std::error_code error;
   for (const fs::directory_entry& entry : fs::directory_iterator(dir_, error)) {
     std::error_code gone;
     const fs::file_time_type changed = entry.last_write_time(gone);
-    if (gone || !may_be_mail(entry) || fs::exists(answer_of(entry.path()), gone)) continue;
-    if (changed > now + kSettleTime || now - changed >= kSettleTime)
+    if (gone || !may_be_mail(entry) || fs::exists(result_file_for(entry.path()), gone)) continue;
+    if (changed > now + kMinFileAgeBeforeReading || now - changed >= kMinFileAgeBeforeReading)
       waiting.emplace_back(changed, entry.path());
   }
   if (error) fail(ErrorKind::input, "--watch {}: {}", dir_.native(), error.message());
@@ -69,7 +69,7 @@ std::vector<std::string> WatchedFolder::next(fs::file_time_type now) {
         parts.push_back(other);
         last = other_changed;
       }
-    if (now - last >= kMissingPartsTimeout || is_complete_series(parts)) return parts;
+    if (now - last >= kIncompleteSeriesTimeout || is_complete_series(parts)) return parts;
   }
   return {};
 }

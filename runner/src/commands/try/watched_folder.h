@@ -13,22 +13,22 @@
 namespace o2lab {
 
 /// A directory of patch mails. The mail NAME counts as tested once its result file NAME.answer exists.
-class WatchedFolder {
+class WatchedMailDirectory {
  public:
   /// A file that was modified more recently than this is not read yet, because it may still be being written.
-  static constexpr Duration kSettleTime = 2s;
+  static constexpr Duration kMinFileAgeBeforeReading = 2s;
   /// How long to wait for the missing mails of a patch series before testing the mails that have arrived.
-  static constexpr Duration kMissingPartsTimeout = 15min;
+  static constexpr Duration kIncompleteSeriesTimeout = 15min;
 
   /// `read` parses mail files as read_posting() does. It must throw ErrorKind::input if they contain no
   /// patch.
-  WatchedFolder(fs::path dir, std::function<Posting(const std::vector<std::string>&)> read)
-      : dir_(std::move(dir)), read_(std::move(read)) {}
+  WatchedMailDirectory(fs::path dir, std::function<Posting(const std::vector<std::string>&)> read)
+      : dir_(std::move(dir)), read_patches_(std::move(read)) {}
 
   /// Returns the mail files of the oldest untested patch or series. A series is returned once it is complete
   /// or kIncompleteSeriesTimeout has passed. The result is empty if there is nothing to test.
-  std::vector<std::string> next(fs::file_time_type now);
-  static fs::path answer_of(const fs::path& mail) { return mail.native() + ".answer"; }
+  std::vector<std::string> next_untested_mails(fs::file_time_type now);
+  static fs::path result_file_for(const fs::path& mail) { return mail.native() + ".answer"; }
 
  private:
   struct Seen {
@@ -40,9 +40,9 @@ class WatchedFolder {
   bool is_complete_series(const std::vector<std::string>& files);
 
   const fs::path dir_;
-  const std::function<Posting(const std::vector<std::string>&)> read_;
-  std::map<std::string, Seen> seen_;
-  std::map<std::vector<std::string>, bool> complete_;
+  const std::function<Posting(const std::vector<std::string>&)> read_patches_;
+  std::map<std::string, Seen> scanned_files_;
+  std::map<std::vector<std::string>, bool> series_completeness_cache_;
 };
 
 }  // namespace o2lab

@@ -16,7 +16,7 @@ class Watched : public testing::Test {
     fs::last_write_time(file, begin_ + after);
     return file;
   }
-  std::vector<std::string> next(Duration after) { return folder_.next(begin_ + after); }
+  std::vector<std::string> next(Duration after) { return folder_.next_untested_mails(begin_ + after); }
 
  private:
   /// Files whose name starts with "part" form a series of two patches.
@@ -31,7 +31,7 @@ class Watched : public testing::Test {
 
   const TemporaryDir dir_{fs::temp_directory_path()};
   const fs::file_time_type begin_ = fs::file_time_type::clock::now();
-  WatchedFolder folder_{dir_.path(), read};
+  WatchedMailDirectory folder_{dir_.path(), read};
 };
 
 TEST_F(Watched, ReturnsEachMailOnceAfterItHasSettled) {
