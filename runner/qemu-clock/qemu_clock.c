@@ -28,7 +28,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "base/clock_call.h"
+#include "base/clock_wakeup.h"
 #include "guest_tsc.h"
 
 #define SECOND 1000000000LL

@@ -12,8 +12,8 @@
 #include <set>
 #include <utility>
 
-#include "base/awaited_time.h"
-#include "base/clock_call.h"
+#include "base/clock_deadline.h"
+#include "base/clock_wakeup.h"
 #include "base/error.h"
 
 namespace o2lab {

@@ -6,8 +6,8 @@
 #include <poll.h>
 #include <sys/mman.h>
 
-#include "base/awaited_time.h"
-#include "base/clock_call.h"
+#include "base/clock_deadline.h"
+#include "base/clock_wakeup.h"
 #include "base/error.h"
 #include "base/fd.h"
 #include "base/lab_clock_for_test.h"

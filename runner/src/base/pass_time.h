@@ -2,7 +2,7 @@
 // An interruptible sleep on the lab clock.
 #pragma once
 
-#include "base/awaited_time.h"
+#include "base/clock_deadline.h"
 #include "base/wait.h"
 
 namespace o2lab {

@@ -5,7 +5,7 @@
 
 #include "base/refusal_for_test.h"
 #include "caseapi/case_spec.h"
-#include "commands/repro/repro_trial.h"
+#include "commands/repro/reproduction.h"
 #include "judge/results_for_test.h"
 
 namespace o2lab {

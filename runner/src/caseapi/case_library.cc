@@ -9,10 +9,10 @@
 #include <thread>
 
 #include "base/error.h"
+#include "base/parallel.h"
 #include "base/paths.h"
 #include "base/process.h"
 #include "base/sha256.h"
-#include "base/side_by_side.h"
 #include "base/strings.h"
 #include "base/temporary_dir.h"
 #include "caseapi/case_spec.h"

@@ -5,7 +5,7 @@
 #include "base/error.h"
 #include "cli/against_strategy.h"
 #include "cli/gtest_flags.h"
-#include "cli/make_ready.h"
+#include "cli/prepare_run.h"
 #include "cli/run.h"
 #include "cli/selection.h"
 #include "run/kernel_choice.h"

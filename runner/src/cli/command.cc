@@ -8,7 +8,7 @@
 #include "base/signals.h"
 #include "base/supervisor.h"
 #include "caseapi/case_library.h"
-#include "cli/other_host.h"
+#include "cli/remote_host.h"
 #include "cli/resume.h"
 #include "kernel/builds.h"
 #include "run/run_trials.h"

@@ -10,7 +10,7 @@
 #include "base/error.h"
 #include "bugs/expected_failures.h"
 #include "cli/known_failures.h"
-#include "cli/make_ready.h"
+#include "cli/prepare_run.h"
 #include "cli/resume.h"
 #include "cli/run_remote.h"
 #include "cli/run_strategy.h"

@@ -24,7 +24,7 @@
 #include "bash/script_files.h"
 #include "caseapi/case_library.h"
 #include "cli/inputs.h"
-#include "cli/make_ready.h"
+#include "cli/prepare_run.h"
 #include "cli/report.h"
 #include "cli/resume.h"
 #include "cli/selection.h"

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/other_host.h"
+#include "cli/remote_host.h"
 #include "cli/run.h"
 
 namespace o2lab {

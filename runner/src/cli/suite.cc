@@ -5,7 +5,7 @@
 
 #include "base/error.h"
 #include "base/installed.h"
-#include "cli/other_host.h"
+#include "cli/remote_host.h"
 #include "kernel/builds.h"
 #include "script/suite_case.h"
 #include "stack/topology_file.h"

@@ -3,8 +3,8 @@
 
 #include "base/cpu_time.h"
 #include "base/error.h"
+#include "base/parallel.h"
 #include "base/pass_time.h"
-#include "base/side_by_side.h"
 #include "cluster/direct_link.h"
 #include "cluster/suite_disk.h"
 #include "disk/nbdkit_disk_path.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Implements on_each() of cluster/cluster.h.
-#include "base/side_by_side.h"
+#include "base/parallel.h"
 #include "cluster/cluster.h"
 
 namespace o2lab {

@@ -9,8 +9,8 @@
 
 #include "base/strings.h"
 #include "console/guest_clock.h"
+#include "report/case_summary.h"
 #include "report/legs.h"
-#include "report/story.h"
 #include "report/svg.h"
 #include "report/text.h"
 #include "suite/test_result.h"

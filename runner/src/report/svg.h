@@ -9,7 +9,7 @@
 #include "base/event_log.h"
 #include "judge/result.h"
 #include "judge/timeline.h"
-#include "report/vocabulary.h"
+#include "report/event_display.h"
 
 namespace o2lab {
 

@@ -9,7 +9,7 @@
 #include "caseapi/lab.h"
 #include "caseapi/servers.h"
 #include "judge/audit.h"
-#include "judge/clock_doubt.h"
+#include "judge/clock_lag.h"
 #include "judge/lock_state.h"
 #include "worker/artefacts.h"
 #include "worker/lab_control.h"

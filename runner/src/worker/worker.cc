@@ -12,12 +12,12 @@
 #include "base/every_second.h"
 #include "base/supervisor.h"
 #include "base/valid_text.h"
-#include "judge/clock_doubt.h"
+#include "judge/clock_lag.h"
 #include "judge/failure_signature.h"
 #include "kernel/kernel_ref.h"
 #include "worker/attempt.h"
 #include "worker/json_lines.h"
-#include "worker/smaller_schedule.h"
+#include "worker/schedule_shrinking.h"
 
 namespace o2lab {
 

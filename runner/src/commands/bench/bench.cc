@@ -11,7 +11,7 @@
 #include "base/temporary_dir.h"
 #include "base/valid_text.h"
 #include "cli/command.h"
-#include "cli/make_ready.h"
+#include "cli/prepare_run.h"
 #include "commands/bench/bench_clock.h"
 #include "commands/bench/bench_peers.h"
 #include "commands/bench/bench_recorders.h"

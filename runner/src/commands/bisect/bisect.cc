@@ -10,7 +10,7 @@
 #include "base/paths.h"
 #include "base/pattern.h"
 #include "cli/case_names.h"
-#include "cli/make_ready.h"
+#include "cli/prepare_run.h"
 #include "cluster/module_swap.h"
 #include "commands/bisect/bisect_links.h"
 #include "commands/bisect/bisect_strategy.h"

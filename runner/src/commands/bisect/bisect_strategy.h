@@ -6,7 +6,7 @@
 #include <map>
 #include <set>
 
-#include "bugs/sought_failure.h"
+#include "bugs/target_failure.h"
 #include "caseapi/case_spec.h"
 #include "commands/bisect/bisect_line.h"
 #include "commands/bisect/bisect_record.h"

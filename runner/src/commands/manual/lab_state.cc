@@ -9,7 +9,7 @@
 #include "base/error.h"
 #include "base/event_log.h"
 #include "base/installed.h"
-#include "base/side_by_side.h"
+#include "base/parallel.h"
 #include "base/strings.h"
 #include "console/kernel_report.h"
 #include "ssh/ssh_connection.h"

@@ -22,7 +22,7 @@
 #include "caseapi/case_stacks.h"
 #include "cli/command.h"
 #include "cli/inputs.h"
-#include "cli/make_ready.h"
+#include "cli/prepare_run.h"
 #include "commands/manual/lab_state.h"
 #include "run/activity_line.h"
 #include "run/kernel_choice.h"

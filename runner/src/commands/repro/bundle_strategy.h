@@ -2,7 +2,7 @@
 // The strategy of `o2lab repro BUNDLE`: run the case of a bundle until it fails in the recorded way.
 #pragma once
 
-#include "commands/repro/repro_trial.h"
+#include "commands/repro/reproduction.h"
 #include "run/strategy.h"
 #include "worker/run_options.h"
 

@@ -8,7 +8,7 @@
 #include "base/error.h"
 #include "bugs/bug_kernel.h"
 #include "cli/command.h"
-#include "cli/make_ready.h"
+#include "cli/prepare_run.h"
 #include "commands/repro/repro_bundle.h"
 #include "commands/repro/repro_each.h"
 #include "commands/repro/repro_strategy.h"

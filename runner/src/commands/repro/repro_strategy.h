@@ -5,7 +5,7 @@
 
 #include <array>
 
-#include "commands/repro/repro_trial.h"
+#include "commands/repro/reproduction.h"
 #include "kernel/builds.h"
 #include "run/strategy.h"
 #include "worker/run_options.h"

@@ -8,7 +8,7 @@
 
 #include "base/error.h"
 #include "cli/gtest_flags.h"
-#include "cli/make_ready.h"
+#include "cli/prepare_run.h"
 #include "commands/series/series_strategy.h"
 #include "kernel/kernel_builder.h"
 #include "run/run_trials.h"

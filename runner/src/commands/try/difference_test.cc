@@ -7,7 +7,7 @@
 #include <random>
 
 #include "commands/try/patch_progress.h"
-#include "commands/try/played_for_test.h"
+#include "commands/try/simulated_try_for_test.h"
 #include "judge/results_for_test.h"
 
 namespace o2lab::difference_test {

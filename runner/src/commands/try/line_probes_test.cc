@@ -7,7 +7,7 @@
 
 #include "base/process.h"
 #include "base/temporary_dir.h"
-#include "commands/try/patch_memory.h"
+#include "commands/try/patch_cache.h"
 
 namespace o2lab::line_probes_test {
 

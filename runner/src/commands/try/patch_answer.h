@@ -9,7 +9,7 @@
 
 #include "commands/try/line_probes.h"
 #include "commands/try/patch_trials.h"
-#include "kernel/patch_builds.h"
+#include "kernel/posting.h"
 
 namespace o2lab {
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "commands/try/patch_memory.h"
+#include "commands/try/patch_cache.h"
 #include "commands/try/patch_trials.h"
 
 namespace o2lab {

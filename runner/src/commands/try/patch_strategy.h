@@ -8,7 +8,7 @@
 
 #include "caseapi/case_spec.h"
 #include "commands/try/patch_answer.h"
-#include "commands/try/patch_memory.h"
+#include "commands/try/patch_cache.h"
 #include "commands/try/patch_progress.h"
 #include "run/rounds.h"
 #include "run/strategy.h"

@@ -6,7 +6,7 @@
 
 #include <random>
 
-#include "commands/try/played_for_test.h"
+#include "commands/try/simulated_try_for_test.h"
 
 namespace o2lab::patch_trials_test {
 

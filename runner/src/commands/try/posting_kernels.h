@@ -9,7 +9,7 @@
 #include "base/temporary_dir.h"
 #include "kernel/changed_lines.h"
 #include "kernel/kernel_builder.h"
-#include "kernel/patch_builds.h"
+#include "kernel/posting.h"
 
 namespace o2lab {
 

@@ -10,7 +10,7 @@
 #include "caseapi/case_stacks.h"
 #include "cli/gtest_flags.h"
 #include "cli/last_durations.h"
-#include "cli/make_ready.h"
+#include "cli/prepare_run.h"
 #include "cli/run.h"
 #include "cli/selection.h"
 #include "cli/suite.h"

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/clock.h"
-#include "kernel/patch_builds.h"
+#include "kernel/posting.h"
 
 namespace o2lab {
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "commands/nightly/morning.h"
+#include "commands/nightly/nightly_report.h"
 
 #include <algorithm>
 #include <map>

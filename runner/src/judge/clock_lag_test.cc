@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "judge/clock_doubt.h"
+#include "judge/clock_lag.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

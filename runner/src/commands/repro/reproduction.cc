@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "commands/repro/repro_trial.h"
+#include "commands/repro/reproduction.h"
 
 #include <fmt/format.h>
 

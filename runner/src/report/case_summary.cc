@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "report/story.h"
+#include "report/case_summary.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -8,8 +8,8 @@
 
 #include "judge/fence_audit.h"
 #include "judge/older_results.h"
+#include "report/event_display.h"
 #include "report/text.h"
-#include "report/vocabulary.h"
 
 namespace o2lab {
 namespace {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "commands/nightly/morning_json.h"
+#include "commands/nightly/nightly_report_json.h"
 
 #include <initializer_list>
 

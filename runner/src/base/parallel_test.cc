@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "base/side_by_side.h"
+#include "base/parallel.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "worker/smaller_schedule.h"
+#include "worker/schedule_shrinking.h"
 
 #include <gtest/gtest.h>
 

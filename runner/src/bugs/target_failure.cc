@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "bugs/sought_failure.h"
+#include "bugs/target_failure.h"
 
 #include <algorithm>
 

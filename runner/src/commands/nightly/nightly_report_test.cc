@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "commands/nightly/morning.h"
+#include "commands/nightly/nightly_report.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "commands/nightly/nights_for_test.h"
+#include "commands/nightly/nightly_history_for_test.h"
 
 namespace o2lab {
 namespace morning_test {

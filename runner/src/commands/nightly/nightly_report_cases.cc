@@ -6,7 +6,7 @@
 #include <map>
 #include <set>
 
-#include "commands/nightly/morning.h"
+#include "commands/nightly/nightly_report.h"
 
 namespace o2lab {
 namespace {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "report/vocabulary.h"
+#include "report/event_display.h"
 
 #include <fmt/format.h>
 

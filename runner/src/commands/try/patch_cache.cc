@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "commands/try/patch_memory.h"
+#include "commands/try/patch_cache.h"
 
 #include <algorithm>
 #include <cctype>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "cli/make_ready.h"
+#include "cli/prepare_run.h"
 
 #include <cstdlib>
 #include <set>

@@ -6,7 +6,7 @@
 #include <cmath>
 #include <random>
 
-#include "commands/nightly/nights_for_test.h"
+#include "commands/nightly/nightly_history_for_test.h"
 
 namespace o2lab {
 namespace morning_noise_test {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "cli/other_host.h"
+#include "cli/remote_host.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

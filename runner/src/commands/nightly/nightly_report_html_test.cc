@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "commands/nightly/morning_html.h"
+#include "commands/nightly/nightly_report_html.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -8,9 +8,9 @@
 #include <sstream>
 
 #include "base/paths.h"
-#include "commands/nightly/morning_json.h"
-#include "commands/nightly/morning_text.h"
-#include "commands/nightly/nights_for_test.h"
+#include "commands/nightly/nightly_history_for_test.h"
+#include "commands/nightly/nightly_report_json.h"
+#include "commands/nightly/nightly_report_text.h"
 
 namespace o2lab {
 namespace morning_html_test {

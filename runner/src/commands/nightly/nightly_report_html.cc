@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "commands/nightly/morning_html.h"
+#include "commands/nightly/nightly_report_html.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <cmath>
 
-#include "commands/nightly/morning_text.h"
+#include "commands/nightly/nightly_report_text.h"
 #include "report/html_style.h"
 #include "report/text.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "commands/nightly/morning_text.h"
+#include "commands/nightly/nightly_report_text.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

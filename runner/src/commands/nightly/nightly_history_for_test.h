@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "commands/nightly/morning.h"
+#include "commands/nightly/nightly_report.h"
 
 namespace o2lab {
 

@@ -8,7 +8,7 @@
 #include <optional>
 #include <tuple>
 
-#include "commands/nightly/morning.h"
+#include "commands/nightly/nightly_report.h"
 
 namespace o2lab {
 namespace {

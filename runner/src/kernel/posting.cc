@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "kernel/patch_builds.h"
+#include "kernel/posting.h"
 
 #include <fmt/ranges.h>
 

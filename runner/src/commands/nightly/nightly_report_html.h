@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/fd.h"
-#include "commands/nightly/morning.h"
+#include "commands/nightly/nightly_report.h"
 #include "stats/stored_case.h"
 
 namespace o2lab {

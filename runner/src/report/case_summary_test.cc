@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "report/story.h"
+#include "report/case_summary.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "commands/nightly/morning.h"
+#include "commands/nightly/nightly_report.h"
 
 namespace o2lab {
 
