@@ -210,7 +210,7 @@ killed() {
   for line in "${runner[@]}"; do until_true 10 dead "$line"; done
   check 'kill -9 of all: QEMU processes remain, because no supervisor is left' qemu_runs
   line=$(lab run --gtest_list_tests 2>&1 >/dev/null)
-  if [[ $(wc -l <<<"$line") == 1 && $line =~ ^o2lab:\ run\ .*\ was\ killed:\ ended\ [1-9] ]]; then
+  if [[ $(wc -l <<<"$line") == 1 && $line =~ ^o2lab:\ the\ earlier\ run\ .*\ was\ killed:\ stopped\ [1-9] ]]; then
     ok 'kill -9 of all: the next start kills the leftovers and reports that in one line'
   else
     not_ok 'kill -9 of all: the next start kills the leftovers and reports that in one line' "$line"
