@@ -109,7 +109,7 @@ refused 'run: the root directory as a suite' 2 'a directory that contains only t
 refused 'run: a suite without an image for its nodes' 3 'make image IMAGE=suite' run --suite "$tmp/suite" -- true
 refused 'run: a time limit without a suite' 2 '--timeout requires --suite' run --timeout 5 "$any"
 refused 'fault: no lab' 2 'no lab runs' fault kill node1
-refused 'up: invalid --format' 2 'options of mkfs\.ocfs2' up --format 'x; reboot'
+refused 'up: invalid --format' 2 'mkfs options may contain only' up --format 'x; reboot'
 refused 'new-bug: missing script' 2 'does not exist' new-bug x --from-script "$tmp/none.sh"
 refused 'list: unknown case pattern' 2 'no case matches Nope' list Nope
 refused "series: unknown case pattern" 2 "no case matches Nope" series "Nope.*"
@@ -208,7 +208,7 @@ refused 'repro: no such bundle' 2 'none\.tar\.zst: no such bundle' repro "$tmp/n
 echo 'no archive' >"$tmp/text.tar.zst"
 refused 'repro: not an archive' 2 'text\.tar\.zst: not a complete' repro "$tmp/text.tar.zst"
 tar -cPf "$tmp/evil.tar.zst" --transform 's,^.*,../../evil,' "$tmp/text.tar.zst"
-refused 'repro: archive with path traversal' 2 'refused: \.\./\.\./evil: its name leads outside' repro "$tmp/evil.tar.zst"
+refused 'repro: archive with path traversal' 2 'refused: \.\./\.\./evil: the path leads outside' repro "$tmp/evil.tar.zst"
 mkdir "$tmp/linked" && ln -s /etc/passwd "$tmp/linked/link"
 tar -cf "$tmp/link.tar.zst" -C "$tmp" linked
 refused 'repro: an archive with a link' 2 'linked/link: neither a file nor a folder' repro "$tmp/link.tar.zst"
@@ -340,7 +340,7 @@ env_of_lab+=(HOME="$tmp/none" XDG_CACHE_HOME=)
 refused 'missing home directory' 3 "HOME=$tmp/none: no such folder: set HOME or XDG_CACHE_HOME" doctor
 check 'missing home directory is not created' test ! -e "$tmp/none"
 env_of_lab[-2]="HOME=$tmp/file"
-refused 'home directory is a file' 3 "$tmp/file.*cannot be created: .*: set XDG_CACHE_HOME to a folder" doctor
+refused 'home directory is a file' 3 "$tmp/file.*cannot be created: .*: set XDG_CACHE_HOME to a writable directory" doctor
 unset 'env_of_lab[-1]' 'env_of_lab[-1]'
 
 for bad in 'GTEST_TOTAL_SHARDS=2' 'GTEST_TOTAL_SHARDS=2 GTEST_SHARD_INDEX=2' 'GTEST_TOTAL_SHARDS=x GTEST_SHARD_INDEX=0'; do
@@ -437,7 +437,7 @@ lab new-bug try-one >"$tmp/out"
 check 'new-bug makes a folder' test -s "$tree/cases/bugs/try-one/bug.toml" -a -s "$tree/cases/bugs/try-one/case.cc"
 refused 'new-bug: existing name' 2 'try-one: already exists' new-bug try-one
 refused 'new-bug: invalid name' 2 'lower-case letters, digits and dashes' new-bug 'Try one'
-refused 'repro: unedited template' 2 'try-one/bug\.toml:[0-9]+: case: Bug\.TryOne: there is no such case: .make runner.' repro try-one
+refused 'repro: unedited template' 2 'try-one/bug\.toml:[0-9]+: case: Bug\.TryOne: there is no such case: run .make runner.' repro try-one
 sed -i "s/Bug\.TryOne/$any/" "$tree/cases/bugs/try-one/bug.toml"
 refused 'repro: symptom is still TODO' 2 'symptom\.verdict: still TODO' repro try-one
 sed -i 's/^verdict = .*/verdict = "stuck"/' "$tree/cases/bugs/try-one/bug.toml"

@@ -110,7 +110,7 @@ TEST_F(Leftovers, CompleteLinesOfATruncatedRecordAreUsed) {
   Process left = sleeper();
   dead_run("r1", "/nonexistent", {left.pid()});
   write_file(file_of("r1"), read_file(file_of("r1")) + "{\"pid\": 12");
-  EXPECT_THAT(sweep_leftovers(), ElementsAre(HasSubstr("ended 1")));
+  EXPECT_THAT(sweep_leftovers(), ElementsAre(HasSubstr("stopped 1 of")));
   EXPECT_FALSE(alive(left));
 }
 
