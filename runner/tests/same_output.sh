@@ -89,6 +89,8 @@ stored() {
     dir=$work/$(basename "$archive" .tar.xz)
     mkdir "$dir"
     tar -xf "$archive" -C "$dir"
+    # Later archives hold several runs in another layout, which promises_test.sh checks.
+    [[ -d $dir/run ]] || continue
     record history --results "$dir"
     record history --results "$dir" --json '*'
     record report "$dir/run"
