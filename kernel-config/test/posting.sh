@@ -115,3 +115,38 @@ test_every_fix_is_in_one_group() {
     if [[ -f ${here%/*}/cases/bugs/$bug/bug.toml ]]; then pass_check; else fail_check "posting/groups names no bug of cases/bugs: $bug"; fi
   done < <(awk '/^Patch: [0-9]/ && $3 !~ /^\(/ { print $3 }' "$here"/posting/groups/*.txt)
 }
+
+# Prints the mail header and the changelog of a fix. A fix that only older kernels need has no file in fixes/ itself.
+changelog_of_fix() { # NUMBER
+  local files=("$here"/fixes/"$1"-*.patch "$here"/fixes/*/"$1"-*.patch) file
+  for file in "${files[@]}"; do
+    if [[ -f $file ]]; then sed '/^---$/q' "$file" && return; fi
+  done
+}
+
+test_stable_tags_name_prerequisites() {
+  name=stable_tags_name_prerequisites
+  local number prerequisites prerequisite subject
+  while read -r number prerequisites; do
+    # A fix that is not meant for the stable kernels has no such tag.
+    out=$(changelog_of_fix "$number" | grep '^Cc: <\?stable') || continue
+    for prerequisite in ${prerequisites//,/ }; do
+      subject=$(changelog_of_fix "$prerequisite" | git mailinfo /dev/null /dev/null | sed -n 's/^Subject: //p')
+      if [[ -n $subject && $out == *"$subject"* ]]; then pass_check; else fail_check "no stable tag of $number names $prerequisite: $subject"; fi
+    done
+  done < <(sed -n 's/^\([0-9]*\)-.* needs=\([0-9,]*\).*/\1 \2/p' "$here/fixes/series")
+}
+
+test_patch_variants_have_the_same_changelog() {
+  name=patch_variants_have_the_same_changelog
+  local variant newest
+  for variant in "$here"/{fixes,patches}/*/*.patch; do
+    newest=${variant%/*/*}/${variant##*/}
+    if [[ ! -f $newest ]]; then continue; fi
+    if out=$(diff <(sed -n '/^---$/q; /^Subject: /,$p' "$newest") <(sed -n '/^---$/q; /^Subject: /,$p' "$variant")); then
+      pass_check
+    else
+      fail_check "${variant#"$here/"} has a different changelog"
+    fi
+  done
+}
