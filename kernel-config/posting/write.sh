@@ -29,6 +29,8 @@ cache=$cache_root/kernel
 flavour=posting
 results=${RESULTS:-${here%/*}/results}
 out=${here%/*}/build/posting
+# A group with the header field "Security: IMPACT" goes to this address and the maintainers before any public list.
+security_address=security@kernel.org
 
 read_sender_identity() {
   local form='^([^<>@[:cntrl:]]*[^<>@[:space:]]) <([^<>@[:space:]]+@[^<>@[:space:]]+)>$'
@@ -43,6 +45,13 @@ git_in_posting_tree() {
 }
 
 posting_group_field() { sed -n "/^\$/q; s/^$1: //p" "$group"; } # NAME: prints this header field of the group file
+
+# A mistyped field is an error, because ignoring it would address the mails to the public lists.
+check_security_field() {
+  local line
+  line=$(sed -n '/^$/q; /^Security: [^ ]/d; /^ *security/I{p;q}' "$group")
+  [[ -z $line ]] || die 2 "$group: malformed header field '$line': write 'Security: IMPACT', with a sentence on what is exposed to whom"
+}
 
 # list_selected_patches: prints the paths of the selected patches, one per line. Each argument is a patch number, "fixes" or
 # "series". A fix that is not applied to this source is skipped.
@@ -69,6 +78,7 @@ commit_patches() { # PATCH...
 
 print_cover_letter_text() {
   local patch
+  if [[ -n $security ]]; then printf 'Security impact: %s\n\n' "$security" | fold -s -w 72 | sed 's/ $//'; fi
   sed '1,/^$/d' "$group"
   printf '\nBased on Linux %s' "${source_version%%-[0-9]*}"
   if [[ $(posting_group_field After) == fixes ]]; then
@@ -89,6 +99,7 @@ write_mails() {
   local prefix letter=$dir/0000-cover-letter.patch text
   prefix=$(posting_group_field Prefix)
   local format=(format-patch -q -o "$dir" --patience --no-signature --subject-prefix="${prefix:-PATCH}" "-${#own[@]}")
+  if [[ -n $security ]]; then format+=(--to="$security_address"); fi
   if ((${#own[@]} == 1)); then
     print_cover_letter_text | git_in_posting_tree notes add -F -
     git_in_posting_tree "${format[@]}" --notes
@@ -98,6 +109,11 @@ write_mails() {
   text=$(<"$letter")
   text=${text/'*** SUBJECT HERE ***'/"$(posting_group_field Subject)"}
   printf '%s\n' "${text/'*** BLURB HERE ***'/"$(print_cover_letter_text)"}" >"$letter"
+}
+
+list_recipients() { # [--nol] MAIL...: --nol omits the mailing lists
+  (cd "$pristine" && perl scripts/get_maintainer.pl --no-tree --nogit --nogit-fallback --nofixes --roles "$@") ||
+    die 3 "get_maintainer.pl of $pristine fails"
 }
 
 write_checkpatch_and_recipients() {
@@ -112,13 +128,21 @@ write_checkpatch_and_recipients() {
     (cd "$pristine" && perl scripts/checkpatch.pl --no-tree --strict --terse --show-types --summary "${ignore[@]}" - <"$mail" 2>&1) || (($? == 1)) ||
       die 3 "$pristine/scripts/checkpatch.pl could not check ${mail##*/}"
   done >"$dir/checkpatch.txt"
-  (cd "$pristine" && perl scripts/get_maintainer.pl --no-tree --nogit --nogit-fallback --nofixes --roles "${mails[@]}") >"$dir/recipients.txt" ||
-    die 3 "get_maintainer.pl of $pristine fails"
+  if [[ -n $security ]]; then
+    { echo "$security_address"; list_recipients --nol "${mails[@]}"; } >"$dir/recipients.txt"
+    list_recipients "${mails[@]}" >"$dir/recipients-after-disclosure.txt"
+  else
+    list_recipients "${mails[@]}" >"$dir/recipients.txt"
+  fi
 }
 
-# print_index_entries: prints a paragraph of index.txt for each fix of the group.
+# print_index_entries: prints the security warning of the group, if it has one, and a paragraph of index.txt for each fix.
 print_index_entries() {
   local number bug patch
+  if [[ -n $security ]]; then
+    printf '  SECURITY, for %s first: %s\n' "$security_address" "$security"
+    echo '  Send with git send-email --suppress-cc=all; otherwise the Cc: stable tags copy the mails to a public list.'
+  fi
   while read -r number bug; do
     if [[ $number == series ]]; then continue; fi
     patch=$(list_selected_patches "$number")
@@ -147,7 +171,9 @@ print_group_test_results() {
 
 # shellcheck disable=SC2046  # lists of numbers
 write_posting_group() {
-  local name dir own after last
+  local name dir own after last security
+  check_security_field
+  security=$(posting_group_field Security | paste -sd' ')
   name=$(basename "$group" .txt)
   dir=$work/posting/$name
   { printf '\n%s: %s\n' "$name" "$(posting_group_field State)"; print_index_entries; } >>"$work/posting/index.txt"
@@ -162,7 +188,7 @@ write_posting_group() {
   print_group_test_results >"$dir/evidence.txt"
   write_mails
   write_checkpatch_and_recipients
-  printf '%-22s %2d  %s\n' "$name" "${#own[@]}" "$(posting_group_field Subject)"
+  printf '%-22s %2d  %s\n' "$name" "${#own[@]}" "$(posting_group_field Subject)${security:+ (for $security_address first)}"
 }
 
 read_sender_identity

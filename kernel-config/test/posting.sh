@@ -16,7 +16,7 @@ new_posting_repo() { # NAME
   printf 'Subject: this & that\nState: ready\nLast: 01\nPatch: 01 a-bug\nPatch: 02 (too rare)\n\nCover.\n' >"$config/posting/groups/1-two.txt"
   printf 'Subject: one\nPrefix: RFC\nAfter: fixes\nPatch: series\n\nAlone.\n' >"$config/posting/groups/2-one.txt"
   printf '%s\n' 'print "a remark\n"; exit 1;' >"$tree/scripts/checkpatch.pl"
-  printf '%s\n' 'print "a list\n";' >"$tree/scripts/get_maintainer.pl"
+  printf '%s\n' 'print "a maintainer\n"; print "a list\n" unless grep /^--nol/, @ARGV;' >"$tree/scripts/get_maintainer.pl"
 }
 
 post() { # FROM
@@ -52,6 +52,42 @@ test_posting() {
   expect_same 'our address' "$(count_of us@example)" 0
   expect_same 'remarks of checkpatch' "$(count_of 'a remark')" 3
   expect_same 'lists of recipients' "$(count_of 'a list')" 2
+}
+
+test_posting_addresses_security_fixes_privately() {
+  new_posting_repo posting_security
+  local mails=$repo/build/posting groups=$repo/kernel-config/posting/groups group
+  sed -i '1a Security: Users can read deleted data.' "$groups"/*.txt
+  printf 'Subject: harmless\nPatch: 01 a-bug\n\nSecurity: not a header field.\n' >"$groups/3-public.txt"
+  post 'Ann Other <ann@example.invalid>'
+  expect_code 0
+  expect_same 'marked groups on the terminal' "$(count_of 'for security@kernel.org first')" 2
+  out=$(<"$mails/index.txt")
+  expect_same 'marked groups in the index' "$(count_of 'SECURITY, for security@kernel.org first: Users can read deleted data.')" 2
+  expect_output '--suppress-cc=all'
+  for group in 1-two 2-one; do
+    expect_same 'first recipients' "$(<"$mails/$group/recipients.txt")" $'security@kernel.org\na maintainer'
+    expect_same 'later recipients' "$(<"$mails/$group/recipients-after-disclosure.txt")" $'a maintainer\na list'
+    expect_same 'mails without the address' "$(grep -L '^To: security@kernel.org' "$mails/$group"/*.patch || true)" ''
+    out=$(cat "$mails/$group"/*.patch)
+    expect_output 'Security impact: Users can read deleted data.'
+  done
+  expect_same 'first line of the cover letter' "$(sed '1,/^$/d' "$mails"/1-two/0000-* | sed -n 1p)" 'Security impact: Users can read deleted data.'
+  out=$(cat "$mails"/3-public/*)
+  expect_output 'a list'
+  expect_same 'mentions in a public group' "$(count_of security@kernel.org)" 0
+}
+
+test_posting_rejects_a_malformed_security_field() {
+  new_posting_repo posting_security_field
+  local field
+  for field in 'Security:' 'security: a leak' 'Security:a leak'; do
+    printf 'Subject: leak\n%s\nPatch: 01 a-bug\n\nCover.\n' "$field" >"$repo/kernel-config/posting/groups/1-two.txt"
+    post 'Ann Other <ann@example.invalid>'
+    expect_code 2
+    expect_output "1-two.txt: malformed header field '$field'"
+    expect_same 'output directories' "$(compgen -G "$repo/build/posting*" || true)" ''
+  done
 }
 
 test_posting_expects_no_fixes_tag_of_an_optimization() {
@@ -148,5 +184,16 @@ test_patch_variants_have_the_same_changelog() {
     else
       fail_check "${variant#"$here/"} has a different changelog"
     fi
+  done
+}
+
+test_fixes_that_expose_data_are_in_security_groups() {
+  name=fixes_that_expose_data_are_in_security_groups out=
+  local group number
+  for group in "$here"/posting/groups/*.txt; do
+    while read -r number; do
+      if [[ $(changelog_of_fix "$number" | tr '\n' ' ') != *"other users' "* ]]; then continue; fi
+      if grep -q '^Security: ' "$group"; then pass_check; else fail_check "$number exposes other users' data, but ${group##*/} has no Security: field"; fi
+    done < <(awk '/^Patch: [0-9]/ { print $2 }' "$group")
   done
 }
