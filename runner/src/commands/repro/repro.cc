@@ -28,6 +28,7 @@ struct ReproOptions {
   std::string bug_kernel;  ///< --kernel: the flavour to run on; if empty, the first one that bug.toml names
   int bug_runs = 0;        ///< --repeat: the number of runs on each kernel; 0 means until the bug reproduces
   int jobs = 1;
+  int bundles_per_bug = 1;  ///< one is enough, because the kernels of a bug can be rebuilt in seconds
 };
 
 /// Builds the kernel that has the bug (`bad`), or the kernel that does not.
@@ -59,8 +60,7 @@ ReproResult reproduce_bug(const ReproOptions& options, const Bug& reported, cons
   RunOptions run_options = options.run;
   run_options.run_id = new_run_id();
   run_options.flavour = kernels.bad.flavour;
-  // one bundle is enough, because the kernels of a bug can be rebuilt in seconds
-  run_options.max_bundles = 1;
+  run_options.max_bundles = options.bundles_per_bug;
   ReproStrategy strategy(options.run, bug, std::move(kernels), options.bug_runs);
   const int code = run_trials(strategy, run_options, {.workers = options.jobs}, stop);
   return {code, strategy.verdict()};
@@ -147,6 +147,10 @@ int repro_command(Args& args) {
       .in_range(1, 1000000);
   args.add("--jobs", options.jobs, "Run N trials in parallel, each on its own nodes")
       .in_range(1, 16)
+      .shows_default();
+  args.add("--bundles", options.bundles_per_bug,
+           "Write a reproducer archive (bundle.tar.zst) for at most N failures of each bug")
+      .in_range(0, 1000)
       .shows_default();
   add_host_options(args, options.run);
   args.add("--seed", options.run.seed, "Random seed; default: from the clock");
