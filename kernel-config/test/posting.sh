@@ -173,6 +173,31 @@ test_stable_tags_name_prerequisites() {
   done < <(sed -n 's/^\([0-9]*\)-.* needs=\([0-9,]*\).*/\1 \2/p' "$here/fixes/series")
 }
 
+# The DKMS package and the build know the prerequisites of a fix only from needs=.
+test_stable_tags_are_listed_as_needs() {
+  name=stable_tags_are_listed_as_needs
+  local entry subject prerequisite
+  local -A numbers=()
+  while read -r entry _; do
+    subject=$(changelog_of_fix "${entry%%-*}" | git mailinfo /dev/null /dev/null | sed -n 's/^Subject: //p')
+    numbers[${subject:-$entry}]=${entry%%-*}
+    while IFS= read -r subject; do
+      prerequisite=${numbers[$subject]:-}
+      if [[ -z $prerequisite ]]; then continue; fi
+      # A prerequisite of a listed prerequisite need not be listed.
+      if needs_fix "${entry%%-*}" "$prerequisite"; then pass_check; else fail_check "fixes/series: add needs=$prerequisite to $entry"; fi
+    done < <(changelog_of_fix "${entry%%-*}" | sed -n 's/^Cc: <\?stable[^#]*# *//p')
+  done < <(grep '^[0-9]' "$here/fixes/series")
+}
+
+needs_fix() { # NUMBER PREREQUISITE
+  local number
+  for number in $(sed -n "s/^$1-.* needs=\([0-9,]*\).*/\1/p" "$here/fixes/series" | tr , ' '); do
+    if [[ $number == "$2" ]] || needs_fix "$number" "$2"; then return; fi
+  done
+  return 1
+}
+
 test_patch_variants_have_the_same_changelog() {
   name=patch_variants_have_the_same_changelog
   local variant newest
