@@ -43,6 +43,10 @@ passed=0 failed=0 skipped=0
 . "$here/test/names.sh"
 # shellcheck source=test/posting.sh
 . "$here/test/posting.sh"
+# shellcheck source=test/check_fixes.sh
+. "$here/test/check_fixes.sh"
+# shellcheck source=test/package.sh
+. "$here/test/package.sh"
 
 for test in $(declare -F | awk -v only="${1:-}" '$3 ~ /^test_/ && $3 ~ only { print $3 }'); do
   checks_passed=0 checks_failed=0

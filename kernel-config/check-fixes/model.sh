@@ -1,0 +1,77 @@
+# SPDX-License-Identifier: GPL-2.0-only
+# shellcheck shell=bash
+# Describes the fixes and their bugs as one JSON object, the model. judge.jq decides from the model and the stored trials.
+
+hash_of_files() { # PATH...: hashes the names and contents of these files and directories of the repository
+  local path
+  for path; do
+    if [[ -e $root/$path ]]; then (cd "$root" && find "$path" -type f -print0 | LC_ALL=C sort -z | xargs -0 -r sha256sum); fi
+  done | short_sha256
+}
+
+# hash_of_bug: hashes the folder of a bug, and the file that defines its case, which may be outside the folder.
+hash_of_bug() { # ID CASE
+  local files
+  mapfile -t files < <(cd "$root" && grep -rlE --include='*.cc' "\(${2/./, }[,)]" cases | LC_ALL=C sort)
+  hash_of_files "cases/bugs/$1" "${files[@]}"
+}
+
+# print_fix_checksums: prints "VERSION NUMBER SHA256" for each fix that applies to each version. build.json has the same checksums.
+print_fix_checksums() {
+  local texts
+  texts=$(list_fix_texts)
+  paste -d' ' <(cut -d' ' -f1,2 <<<"$texts") <(cut -d' ' -f3- <<<"$texts" | xargs -rd '\n' sha256sum | grep -oE '^.?[0-9a-f]{64}' | tr -dc '0-9a-f\n')
+}
+
+print_fixes_json() {
+  local name attributes number needs reviewed checksums
+  checksums=$(print_fix_checksums)
+  while read -r name attributes; do
+    number=${name%%-*} needs=- reviewed=false
+    if [[ $attributes =~ needs=([0-9,]+) ]]; then needs=${BASH_REMATCH[1]}; fi
+    if has_review "$number"; then reviewed=true; fi
+    echo "$number $name ${fix_hashes[$number]} ${fix_states[$number]} $needs $reviewed"
+  done < <(list_fix_entries) | jq -Rn --arg checksums "$checksums" '
+    ($checksums | split("\n") | map(split(" "))) as $sums
+    | [inputs | split(" ") as [$number, $name, $hash, $state, $needs, $reviewed]
+      | {key: $number, value: {$number, $name, $hash, $state, needs: [$needs | scan("[0-9]+")], reviewed: ($reviewed == "true"),
+          sums: ($sums | map(select(.[1] == $number) | {key: .[0], value: .[2]}) | from_entries)}}]
+    | from_entries'
+}
+
+# print_bugs_json: prints the bugs whose bad kernel omits a fix.
+print_bugs_json() {
+  local files=("$root"/cases/bugs/*/bug.toml) bug
+  awk -f "$here/check-fixes/bug_values.awk" /dev/null "${files[@]}" | jq -Rnc '
+    def quoted: [(. // "") | scan("\"(?:[^\"\\\\]|\\\\.)*\"|\u0027[^\u0027]*\u0027")
+      | if startswith("\"") then (fromjson? // .[1:-1]) else .[1:-1] end];
+    [inputs | split("\t")] | group_by(.[0])[]
+    | .[0][0] as $id | map({key: .[1], value: .[2]}) | from_entries | select(.["bad.without"] | quoted != [])
+    | {$id, title: (.title | quoted[0]), case: (.case | quoted[0]), without: (.["bad.without"] | quoted),
+       flavour: (.kernels | quoted | map(select(startswith("debian") | not)) | if any(. == "stock") then "stock" else .[0] end),
+       has_own_patches: ((.["bad.patches"] | quoted) + (.["bad.series_end"] | quoted) != []),
+       other_differences: [(("patches", "series_end", "linux") as $key | select((.["bad.\($key)"] | quoted) != (.["good.\($key)"] | quoted)) | $key),
+         (select(.["good.without"] | quoted != []) | "the fixes that [good] omits")],
+       seconds: (.["expect.one_run"] // "" | ([scan("[0-9]+") | tonumber][0] // 0) * if test("min") then 60 else 1 end),
+       rate: ([.["expect.rate"] // "" | scan("[0-9][-0-9.e]*") | tonumber | select(. > 0)][0] // 1)}' |
+    while IFS= read -r bug; do
+      [[ $bug =~ ^\{\"id\":\"([^\"]*).*,\"case\":\"([^\"]*) ]]
+      echo "${bug%\}},\"files_hash\":\"$(hash_of_bug "${BASH_REMATCH[@]:1}")\"}"
+    done
+}
+
+print_model() {
+  local fixes_json bugs_json costs_key
+  fixes_json=$(print_fixes_json)
+  bugs_json=$(print_bugs_json)
+  # Any patch can change a cost, so a measurement holds only for one set of diffs.
+  costs_key=$({
+    for number in "${fix_numbers[@]}"; do echo "$number ${fix_hashes[$number]}"; done
+    find "$here/patches" -name '*.patch' -print0 | LC_ALL=C sort -z | LC_ALL=C xargs -0 -r awk -f "$here/check-fixes/changed_lines.awk"
+    hash_of_files cases/cost
+  } | short_sha256)
+  jq -s -L "$here/check-fixes" --arg versions "${versions[*]}" --arg selected "${selected[*]}" --arg default "$default_version" \
+    --arg costs_key "$costs_key" --argjson quick "$quick" --argjson repeat "$repeat" --argjson whole_kernels "$whole_kernels" 'include "judge";
+    {versions: ($versions | split(" ")), selected: ($selected | split(" ")), $default, $costs_key, $quick, $repeat, $whole_kernels,
+     fixes: .[0], bugs: .[1:]} | complete_model' <<<"$fixes_json$bugs_json"
+}

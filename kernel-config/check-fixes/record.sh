@@ -1,0 +1,84 @@
+# SPDX-License-Identifier: GPL-2.0-only
+# shellcheck shell=bash
+# Identifies each fix by a hash of its diffs, and reads and writes the files `passed` and `reviews`. These files are not in fixes/,
+# because every file there is part of the cache key of the unpatched kernels.
+
+passed_file=$here/check-fixes/passed
+reviews_file=$here/check-fixes/reviews
+
+list_fix_entries() { awk '{ sub(/#.*/, "") } NF' "$here/fixes/series"; }
+
+# list_fix_texts: prints "VERSION NUMBER FILE" for each fix that applies to each supported version.
+list_fix_texts() (
+  series_file=$here/patches/series FIXES=all patches=()
+  for source_base in $(debian_versions | sort -V); do
+    fixes_load
+    for file in "${fixes[@]}"; do
+      name=${file##*/}
+      echo "$source_base ${name%%-*} $file"
+    done
+  done
+)
+
+# fix_hash: hashes the diff that each version gets, because a fix has run only with that text on that version.
+fix_hash() { # NUMBER FIX_TEXTS
+  local version number file operands=()
+  while read -r version number file; do
+    if [[ $number == "$1" ]]; then operands+=("version=$version" "$file"); fi
+  done <<<"$2"
+  LC_ALL=C awk -f "$here/check-fixes/changed_lines.awk" /dev/null "${operands[@]}" | short_sha256
+}
+
+# load_fix_states: sets fix_numbers[] in the order of fixes/series and, by number, fix_hashes[] and fix_states[]. A state is new,
+# changed, or the word in the file `passed`.
+load_fix_states() {
+  local entry number hash state texts
+  local -A recorded_hashes=() recorded_states=()
+  declare -gA fix_hashes=() fix_states=()
+  fix_numbers=()
+  [[ -f $passed_file ]] || die 2 "$passed_file: no such file: restore it from git"
+  while read -r number hash state _; do
+    [[ $state =~ ^(released|passed|passed-quick)$ ]] ||
+      die 2 "$passed_file: invalid line for fix $number: restore it from git, or remove it and run make check-fixes"
+    recorded_hashes[$number]=$hash recorded_states[$number]=$state
+  done < <(awk 'NF && !/^#/' "$passed_file")
+  texts=$(list_fix_texts)
+  while read -r entry _; do
+    number=${entry%%-*}
+    [[ ! -v fix_hashes[$number] ]] || die 2 "$here/fixes/series: two fixes have the number $number: renumber one of them"
+    fix_numbers+=("$number")
+    fix_hashes[$number]=$(fix_hash "$number" "$texts")
+    case ${recorded_hashes[$number]:-} in
+      '') fix_states[$number]=new ;;
+      "${fix_hashes[$number]}") fix_states[$number]=${recorded_states[$number]} ;;
+      *) fix_states[$number]=changed ;;
+    esac
+  done < <(list_fix_entries)
+}
+
+is_unchecked_fix() { [[ ${fix_states[$1]} == new || ${fix_states[$1]} == changed ]]; } # NUMBER
+
+require_fix_numbers() { # NUMBER...
+  local number
+  for number; do
+    [[ " ${fix_numbers[*]} " == *" $number "* && $number =~ ^[0-9]+$ ]] ||
+      die 2 "$number: no such fix: use a number from $here/fixes/series, such as ${fix_numbers[0]}"
+  done
+}
+
+# record_pass: replaces the line of the fix. An earlier diff does not stay valid, because it may have been changed for doing harm.
+record_pass() { # NUMBER STATE EVIDENCE
+  {
+    awk '/^#/' "$passed_file"
+    {
+      awk -v number="$1" 'NF && !/^#/ && $1 "" != number' "$passed_file"
+      printf '%s %s %s %s %s\n' "$1" "${fix_hashes[$1]}" "$2" "$(date -u +%F)" "$3"
+    } | LC_ALL=C sort
+  } >"$passed_file.part"
+  mv "$passed_file.part" "$passed_file"
+}
+
+has_review() { # NUMBER
+  [[ -f $reviews_file ]] &&
+    awk -v number="$1" -v hash="${fix_hashes[$1]}" '$1 "" == number && $2 "" == hash && NF > 3 { found = 1 } END { exit !found }' "$reviews_file"
+}
