@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Waits for a line of input, and then changes the attributes of five files in the current directory. The usual tools
-// call stat() or open() first, which refreshes the inode.
+// Waits for a line of input, and then changes the attributes of five files in the current directory. The
+// usual tools call stat() or open() first, which refreshes the inode. With a file as its argument, it only
+// gives that file to root.
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/fs.h>
@@ -9,12 +10,15 @@
 #include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/xattr.h>
+#include <unistd.h>
 
 static void report(const char* file, int result) {
   printf("%s=%s\n", file, result == 0 ? "allowed" : errno == EPERM ? "denied" : strerror(errno));
 }
 
-int main(void) {
+int main(int argc, char** argv) {
+  if (argc == 2) return chown(argv[1], 0, 0) != 0;
+
   int fd = open("flags", O_RDONLY);
   puts("ready");
   fflush(stdout);

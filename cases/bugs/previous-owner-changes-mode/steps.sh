@@ -15,3 +15,9 @@ node1 'echo >/run/go'
 wait_until 10 node1 grep -q received /run/result
 node2 'chattr -i /mnt/immutable'
 expect 'mode=denied acl=denied flags=denied immutable=denied received=allowed' node1 'xargs </run/result'
+
+# chown clears a setuid bit that another node has just set.
+node1 'touch /mnt/setuid; chown 1000 /mnt/setuid; chmod 755 /mnt/setuid'
+node2 'chmod 4755 /mnt/setuid'
+node1 '/run/change /mnt/setuid'
+expect 'root -rwxr-xr-x' node2 'stat -c "%U %A" /mnt/setuid'
