@@ -9,8 +9,8 @@
 
 #include "base/error.h"
 #include "base/pattern.h"
-#include "base/user_text.h"
 #include "base/valid_text.h"
+#include "bugs/toml_entries.h"
 #include "judge/finding_id.h"
 
 namespace o2lab {
@@ -22,14 +22,6 @@ using Day = ExpectedFailures::Day;
 std::string format_day(Day day) {
   return fmt::format("{:04}-{:02}-{:02}", static_cast<int>(day.year()), static_cast<unsigned>(day.month()),
                      static_cast<unsigned>(day.day()));
-}
-
-std::string required_string(const toml::table& table, const char* key, const std::string& entry_location) {
-  const toml::node* node = table.get(key);
-  const auto value = node == nullptr ? std::optional<std::string>() : node->value_exact<std::string>();
-  if (!value || value->find_first_not_of(" \t\n") == std::string::npos)
-    fail(ErrorKind::input, "{}: {} = \"...\" is missing", entry_location, key);
-  return *value;
 }
 
 std::vector<std::string> read_fsck_codes(const toml::table& table, const std::string& entry_location) {
@@ -100,19 +92,7 @@ ExpectedFailures::ExpectedFailures(const fs::path& file, const std::vector<std::
     : today_(today),
       is_version_at_least_(std::move(is_since)),
       package_version_lookup_(std::move(package_version)) {
-  toml::table root;
-  try {
-    root = toml::parse(read_user_text_file(file), file.native());
-  } catch (const toml::parse_error& error) {
-    fail(ErrorKind::input, "{}:{}: {}", file.native(), error.source().begin.line, error.description());
-  }
-  for (const auto& [key, value] : root)
-    if (key.str() != "expected" || !value.is_array_of_tables())
-      fail(ErrorKind::input, "{}:{}: only [[expected]] tables are allowed", file.native(),
-           value.source().begin.line);
-  const toml::array* list = root["expected"].as_array();
-  if (list == nullptr) return;
-  for (const toml::node& node : *list) {
+  for (const toml::node& node : read_toml_entries(file, "expected")) {
     const toml::table& table = *node.as_table();
     Entry entry;
     entry.place = fmt::format("{}:{}", file.native(), table.source().begin.line);
