@@ -153,6 +153,11 @@ void Switch::stop_capture() {
     log_->add(0, event_type::kCaptureFailed, {{"error", capture->error()}});
 }
 
+void Switch::set_frame_observer(std::function<void(Frame)> observer) {
+  const std::lock_guard lock(mutex_);
+  frame_observer_ = std::move(observer);
+}
+
 void Switch::run() noexcept {
   std::array<epoll_event, 32> events{};
   int timeout_ms = -1;
@@ -192,6 +197,7 @@ void Switch::forward_from_port(size_t index) {
     } else {
       ++port.stats.frames;
       port.stats.bytes += frame.size();
+      if (frame_observer_) frame_observer_(frame);
       route(index, frame, now);
     }
   }

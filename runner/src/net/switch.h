@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -92,6 +93,9 @@ class Switch {
   void start_capture(const fs::path& file);
   /// Ends the capture; the file is complete on return. Does nothing when there is no capture.
   void stop_capture();
+  /// Calls `observer` on the switch's thread with every frame that arrives. It must not call the switch. An
+  /// empty function removes the observer, which is not called again after that.
+  void set_frame_observer(std::function<void(Frame)> observer);
 
  private:
   struct LinkState {
@@ -149,6 +153,7 @@ class Switch {
   HeldFrames delayed_frames_;
   uint64_t seed_ = 0;
   std::unique_ptr<PcapngWriter> capture_;
+  std::function<void(Frame)> frame_observer_;
   TimePoint last_flush_;
   std::string capture_error_;  // set by the thread, reported after mutex_ is unlocked
   std::thread thread_;

@@ -62,6 +62,15 @@ TEST_F(ThreeNodes, FloodsUnknownAddressesAndForwardsLearnedOnes) {
   EXPECT_EQ(switch_.pair_stats(1, 3).frames, 2U);
 }
 
+TEST_F(ThreeNodes, ObserverSeesEachFrameOnceUntilItIsRemoved) {
+  int frames = 0;
+  switch_.set_frame_observer([&](Frame) { ++frames; });
+  introduce();
+  switch_.set_frame_observer({});
+  introduce();
+  EXPECT_EQ(frames, 3);
+}
+
 TEST_F(ThreeNodes, NeverSendsAFrameBack) {
   introduce();
   one_.send(frame_of(mac_of(1), mac_of(1), "to myself"));

@@ -5,10 +5,6 @@ namespace o2lab {
 
 namespace {
 
-uint16_t read_be16(Frame frame, size_t offset) {
-  return static_cast<uint16_t>(byte_at(frame, offset) << 8 | byte_at(frame, offset + 1));
-}
-
 uint32_t read_be32(Frame frame, size_t offset) {
   return static_cast<uint32_t>(read_be16(frame, offset)) << 16 | read_be16(frame, offset + 2);
 }

@@ -16,6 +16,10 @@ inline uint8_t byte_at(Frame frame, size_t offset) {
   return std::to_integer<uint8_t>(frame[offset]);
 }
 
+inline uint16_t read_be16(Frame frame, size_t offset) {
+  return static_cast<uint16_t>(byte_at(frame, offset) << 8 | byte_at(frame, offset + 1));
+}
+
 /// Offsets and fields of the headers in a frame with a TCP segment over IPv4 (RFC 791, RFC 9293).
 struct TcpSegment {
   size_t ip_header_offset = kEthernetHeaderBytes;
