@@ -378,6 +378,11 @@ for jobs in 2 auto; do
 done
 lab run --gtest_list_tests --gtest_filter="$any" >"$tmp/tests"
 check '--gtest_list_tests heeds --gtest_filter' test "$(grep -c '^  ' "$tmp/tests")" = 1
+lab run --gtest_list_tests 'Servers.*' >"$tmp/tests" 2>"$tmp/err"
+check 'a pattern that matches only nightly cases is reported' grep -q 'only nightly cases' "$tmp/err"
+check 'a pattern that matches only nightly cases selects them' grep -q '^Servers\.' "$tmp/tests"
+lab run --gtest_list_tests --selection lab-test 'Servers.*' >"$tmp/tests"
+check 'an explicit --selection lab-test still excludes nightly cases' test "$(grep -c '^  ' "$tmp/tests")" = 0
 
 # A shard must be locked: a second process would start the next leg while the first is still running the current one.
 mkdir -p "$tmp/night/shard-0"

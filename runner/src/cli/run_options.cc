@@ -86,6 +86,13 @@ confidence that a rate is below 5 %. Without --until-confident, --against uses F
   o2lab run Workload.NetworkSplit --kernel lab@none --against lab --until-confident 0.99)");
 }
 
+/// Returns true for patterns such as 'Cost.*', with which the default selection would run nothing.
+bool matches_only_nightly_cases(CaseChoice choice) {
+  if (choice.typed_patterns.empty() || !cases_selected_by(choice).empty()) return false;
+  choice.selection = "all";
+  return !cases_selected_by(choice).empty();
+}
+
 }  // namespace
 
 /// Selects the cases and derives the options that the user did not give.
@@ -96,6 +103,11 @@ static void select_cases_and_apply_defaults(RunArguments& options, Args& args) {
     load_and_select_cases(options, options.run);
   else
     load_cases();
+  if (selects_cases && !args.declared_option("--selection").was_given() &&
+      matches_only_nightly_cases(options)) {
+    options.selection = "all";
+    fmt::print(stderr, "o2lab: the patterns match only nightly cases, so those are selected\n");
+  }
   if (!options.plan.empty()) {
     options.line = args.command_line();
     apply_nightly_plan(options);
