@@ -29,6 +29,7 @@ void CaseRecord::reset() {
   messages_.clear();
   warnings_.clear();
   measured_intervals_.clear();
+  metrics_.clear();
   fault_schedule_.reset();
   expected_reports_.clear();
   kernel_reports_.clear();
@@ -93,6 +94,11 @@ void CaseRecord::warn(Finding warning) {
 void CaseRecord::interval(Interval interval) {
   const std::lock_guard lock(mutex_);
   measured_intervals_.push_back(std::move(interval));
+}
+
+void CaseRecord::add_metric(const std::string& key, double value) {
+  const std::lock_guard lock(mutex_);
+  metrics_[key] = value;
 }
 
 void CaseRecord::schedule(Schedule schedule) {
@@ -279,6 +285,7 @@ void CaseRecord::copy_to(CaseResult& result) const {
   if (interrupted_by_user_) result.messages = {{"interrupted", "", 0}};
   result.warnings = warnings_;
   result.intervals = measured_intervals_;
+  for (const auto& [key, value] : metrics_) result.add_metric(key, value);
   result.kernel_reports = kernel_reports_;
   result.audits = audits_;
 }

@@ -2,6 +2,7 @@
 // Collects the failures, measurements, kernel reports and audit results of the running case.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -37,6 +38,8 @@ class CaseRecord {
   /// Records a warning, which appears in CaseResult::warnings and does not change the verdict.
   void warn(Finding warning);
   void interval(Interval interval);
+  /// Records a metric for the result of the case; see CaseResult::add_metric().
+  void add_metric(const std::string& key, double value);
   /// Records the random fault schedule that the case is about to run.
   void schedule(Schedule schedule);
   std::optional<Schedule> schedule() const;
@@ -87,7 +90,7 @@ class CaseRecord {
   /// Name in earlier releases.
   std::vector<Finding> missing() const { return unmet_expectations(); }
 
-  /// Copies the failure class, messages, intervals, kernel reports and audits into `result`.
+  /// Copies the failure class, messages, intervals, metrics, kernel reports and audits into `result`.
   void copy_to(CaseResult& result) const;
   /// Name in earlier releases.
   void into(CaseResult& result) const { copy_to(result); }
@@ -104,6 +107,7 @@ class CaseRecord {
   FailureClass failure_ = FailureClass::none;
   std::vector<Finding> messages_, warnings_;
   std::vector<Interval> measured_intervals_;
+  std::map<std::string, double> metrics_;
   std::optional<Schedule> fault_schedule_;
   std::vector<ExpectedReport> expected_reports_;
   std::vector<CaseKernelReport> kernel_reports_;

@@ -3,8 +3,11 @@
 // VALUE)`.
 #include "report/columns.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
+#include "judge/cost_metrics.h"
 #include "suite/test_result.h"
 
 namespace o2lab {
@@ -23,6 +26,16 @@ std::string format_seconds_metric(const CaseResult& c, const char* key) {
   return human(std::chrono::duration_cast<Duration>(std::chrono::duration<double>(found->second)));
 }
 
+std::string format_cost_counts(const CaseResult& c) {
+  std::string out;
+  for (const CostMetric& metric : {kDiskWritesPerOp, kDiskFlushesPerOp, kMessagesPerOp}) {
+    const auto found = c.facts.find(metric.key);
+    if (found == c.facts.end()) return "";
+    out += fmt::format("{}{:.2f}", out.empty() ? "" : " / ", found->second);
+  }
+  return out;
+}
+
 constexpr CaseTableColumn kColumns[] = {
     {"Family", "", false, [](const CaseResult& c) { return c.family; }},
     {"Nodes", "", true, [](const CaseResult& c) { return std::to_string(c.nodes); }},
@@ -35,6 +48,7 @@ constexpr CaseTableColumn kColumns[] = {
      }},
     {"Node CPU", "host CPU time used by the nodes", true,
      [](const CaseResult& c) { return format_seconds_metric(c, "node_cpu_seconds"); }},
+    {"Cost", "disk writes / disk flushes / cluster messages per operation", true, format_cost_counts},
 };
 
 }  // namespace

@@ -28,6 +28,12 @@ TEST(Columns, ColumnAppearsOnlyIfACaseHasAValue) {
   EXPECT_THAT(row_text({cases[1]}), testing::EndsWith("Node CPU=1.50 s;"));
 }
 
+TEST(Columns, CostShowsTheCountsPerOperation) {
+  CaseResult one;
+  one.facts = {{"disk_writes_per_op", 3}, {"disk_flushes_per_op", 2}, {"messages_per_op", 0.5}};
+  EXPECT_THAT(row_text({one}), testing::EndsWith("Cost=3.00 / 2.00 / 0.50;"));
+}
+
 TEST(Columns, MeasurementIsStoredAndAppearsInJunit) {
   RunResult run;
   CaseResult& one = run.cases.emplace_back();

@@ -15,6 +15,7 @@
 #include "report/setup_text.h"
 #include "report/summary_line.h"
 #include "report/text.h"
+#include "stats/cost_comparison.h"
 #include "suite/test_result.h"
 
 namespace o2lab {
@@ -141,6 +142,15 @@ void add_warnings(SummaryPrinter& out, const std::vector<CaseResult>& cases) {
     }
 }
 
+void add_costs(SummaryPrinter& out, const RunResult& run) {
+  std::map<std::string, std::vector<MetricValues>> runs_by_name;
+  for (const CaseResult& c : run.cases)
+    if (c.verdict == Verdict::pass) runs_by_name[display_name_with_kernel(c, run)].push_back(c.facts);
+  for (const auto& [name, runs] : runs_by_name)
+    if (const std::string summary = cost_summary(runs); !summary.empty())
+      out.line("cost", fmt::format("{}: {}", name, summary));
+}
+
 void add_skips(SummaryPrinter& out, const std::vector<CaseResult>& cases) {
   std::map<std::string, std::vector<std::string>> by_reason;
   for (const CaseResult& c : cases)
@@ -160,6 +170,7 @@ std::string console_summary(const RunResult& run, const fs::path& run_dir, bool 
   out.out += "\n";
   const std::vector<std::string> answer = kernel_comparison_summary_lines(run);
   for (const std::string& line : answer) out.line(&line == &answer.front() ? "answer" : "", line);
+  add_costs(out, run);
   add_slowest_cases(out, run.cases);
   add_skips(out, run.cases);
   for (const CaseResult& c : run.cases)
