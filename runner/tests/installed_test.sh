@@ -31,6 +31,7 @@ check_output() {
 
 in_dir "$tmp/empty" list
 check_output 'list: the cases of the package' 0 '^Heartbeat\.'
+check 'the accepted costs are installed' test -s "$files/cases/cost/accepted.toml"
 in_dir "$tmp/empty" run --help
 check_output 'results default to the state directory if there is no cases/' 0 "$tmp/state/o2lab/results"
 check 'an empty directory stays empty' test -z "$(ls -A "$tmp/empty")"

@@ -40,12 +40,15 @@ int run_against(const RunArguments& options, const StopFd& stop) {
   if (!options.expected.empty())
     fail(ErrorKind::input, "--expected has no effect together with --against: omit it");
   reject_unknown_patterns(options.patterns);
+  AcceptedCosts accepted_costs(options.run.repository);
   prepare_run(options.run, stop);
   for (const std::string& kernel : {options.run.flavour, options.against})
     ensure_kernel_built(options.run.repository, kernel, stop, stdout);
   const WorkerPool::Limits limits = pool_limits_for(options);
-  AgainstStrategy strategy(options, comparable_cases(options),
-                           describe(load_kernel(options.run.repository, options.against)), limits.workers);
+  const KernelBuild base = load_kernel(options.run.repository, options.against);
+  accepted_costs.keep_fixes_added_by(load_kernel(options.run.repository, options.run.flavour), base);
+  AgainstStrategy strategy(options, comparable_cases(options), describe(base), limits.workers,
+                           accepted_costs);
   return run_trials(strategy, options.run, limits, stop);
 }
 

@@ -4,7 +4,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <functional>
 #include <nlohmann/json.hpp>
+#include <set>
 
 #include "base/valid_text.h"
 #include "cli/last_durations.h"
@@ -15,12 +17,42 @@
 
 namespace o2lab {
 
+namespace {
+
+/// The smallest number of runs with which the rank test of compare_costs() reaches its confidence.
+constexpr size_t kMinRunsForCostTimings = 5;
+
+/// Returns a line for each grown cost, the accepted ones last, and says what was not compared.
+std::vector<std::string> cost_lines(std::vector<CostComparison> costs, const std::string& kernel) {
+  std::stable_partition(costs.begin(), costs.end(), std::mem_fn(&CostComparison::is_unaccepted_growth));
+  std::vector<std::string> out;
+  for (const CostComparison& cost : costs)
+    if (cost.grown)
+      out.push_back(fmt::format("{} costs more on {}: {}", cost.case_name, kernel, cost.change_text()));
+  std::set<std::string> compared_cases;
+  for (const CostComparison& cost : costs) compared_cases.insert(cost.case_name);
+  const bool timings_judged = std::ranges::all_of(costs, [](const CostComparison& cost) {
+    return std::min(cost.runs, cost.base_runs) >= kMinRunsForCostTimings;
+  });
+  if (out.empty())
+    out.push_back(fmt::format("No {} has grown on {} in {} case{} that passed on both kernels",
+                              timings_judged ? "cost" : "count per operation", kernel, compared_cases.size(),
+                              compared_cases.size() == 1 ? "" : "s"));
+  if (!timings_judged)
+    out.push_back(fmt::format("Comparing the timings takes {0} passed runs on each kernel: --repeat {0}",
+                              kMinRunsForCostTimings));
+  return out;
+}
+
+}  // namespace
+
 AgainstStrategy::AgainstStrategy(const RunArguments& options, Rounds::Cases cases,
-                                 std::string other_description, int workers)
+                                 std::string other_description, int workers, AcceptedCosts accepted_costs)
     : options_(options),
       kernels_{options.run.flavour, options.against},
       cases_(std::move(cases)),
-      other_description_(std::move(other_description)) {
+      other_description_(std::move(other_description)),
+      accepted_costs_(std::move(accepted_costs)) {
   const bool until_confident = options.until_confident > 0;
   for (const RegisteredCase* one : cases_)
     comparisons_.emplace(one->full_name(), KernelComparison(comparison_options()));
@@ -109,6 +141,20 @@ bool AgainstStrategy::compare_tests(RunResult& result, const fs::path& run_dir) 
   return !all.new_failures.empty();
 }
 
+std::vector<CostComparison> AgainstStrategy::compare_case_costs(const RunResult& result) const {
+  std::map<std::string, std::array<std::vector<MetricValues>, 2>> runs_by_case;
+  for (const CaseResult& one : result.cases)
+    if (one.verdict == Verdict::pass)
+      runs_by_case[one.full_name()].at(one.flavour == kernels_[0] ? 0 : 1).push_back(one.facts);
+  std::vector<CostComparison> out;
+  for (const auto& [name, runs] : runs_by_case)
+    for (CostComparison& cost : compare_costs(name, runs[1], runs[0])) {
+      accepted_costs_.apply_to(cost);
+      out.push_back(cost);
+    }
+  return out;
+}
+
 /// Returns the lines that open the summary and the HTML report, the most certain difference first. If there
 /// are several cases, those that always passed are omitted.
 std::vector<std::string> AgainstStrategy::summary_lines(std::vector<std::string> suite_test_lines) const {
@@ -164,8 +210,17 @@ Strategy::Conclusion AgainstStrategy::conclude(WorkerPool& pool) {
     differ = differ || comparison.rates_differ_significantly();
   }
   differ = compare_tests(result, pool.run_dir()) || differ;
-  result.statistics["answer"] =
+  std::vector<std::string> answer =
       summary_lines({result.answers.begin() + std::ssize(cases_), result.answers.end()});
+  if (const std::vector<CostComparison> costs = compare_case_costs(result); !costs.empty()) {
+    const std::vector<std::string> lines = cost_lines(costs, kernels_[0]);
+    // The first line is the headline of the HTML report.
+    const bool costs_come_first =
+        !differ && std::ranges::any_of(costs, &CostComparison::is_unaccepted_growth);
+    answer.insert(costs_come_first ? answer.begin() : answer.end(), lines.begin(), lines.end());
+    result.statistics["costs"] = costs;
+  }
+  result.statistics["answer"] = answer;
   if (options_.until_confident > 0) result.statistics["sampling"] = "outcome";
   result.statistics["comparisons"] = comparisons;
   return {.code = differ ? 1 : exit_code_when_kernels_do_not_differ(result.cases),

@@ -5,6 +5,7 @@
 #include <array>
 #include <map>
 
+#include "bugs/accepted_costs.h"
 #include "cli/run.h"
 #include "run/rounds.h"
 #include "stats/finding_comparison.h"
@@ -18,7 +19,7 @@ class AgainstStrategy : public Strategy {
  public:
   /// `cases` must be able to run on both kernels. `other_description` is describe() of the --against kernel.
   AgainstStrategy(const RunArguments& options, Rounds::Cases cases, std::string other_description,
-                  int workers);
+                  int workers, AcceptedCosts accepted_costs = {});
 
   void on_start(WorkerPool& pool) override;
   std::optional<Trial> next_trial(const Trial* last) override;
@@ -29,12 +30,14 @@ class AgainstStrategy : public Strategy {
   KernelComparison::Options comparison_options() const;
   bool findings_differ(const std::string& test) const;
   bool compare_tests(RunResult& result, const fs::path& run_dir) const;
+  std::vector<CostComparison> compare_case_costs(const RunResult& result) const;
   std::vector<std::string> summary_lines(std::vector<std::string> suite_test_lines) const;
 
   const RunArguments& options_;
   const std::array<std::string, 2> kernels_;
   const Rounds::Cases cases_;
   const std::string other_description_;
+  const AcceptedCosts accepted_costs_;
   /// the failure rates on the two kernels, by case name
   std::map<std::string, KernelComparison> comparisons_;
   /// the findings on the two kernels, by name of the case or of the test of an external suite

@@ -3,6 +3,7 @@
 
 #include <gmock/gmock.h>
 
+#include "report/json.h"
 #include "run/fake_worker_pool_for_test.h"
 
 namespace o2lab::against_strategy_test {
@@ -53,6 +54,32 @@ TEST_F(AgainstStrategyTest, UntilConfidentStopsAtAClearDifference) {
   options_.until_confident = 0.95;
   EXPECT_EQ(compare_kernels(debian_fails), 1);
   EXPECT_LT(pool_->trials().size(), 60U);
+}
+
+TEST_F(AgainstStrategyTest, GrownCostIsTheHeadlineAndKeepsTheExitCode) {
+  options_.repeat = 1;
+  const auto writes_more_on_stock = [](const Trial& trial) {
+    CaseResult result = passed();
+    result.add_metric(kDiskWritesPerOp.key, trial.kernel == "stock" ? 6 : 1);
+    return result;
+  };
+  EXPECT_EQ(compare_kernels(writes_more_on_stock), 0);
+  const nlohmann::json results = nlohmann::json::parse(results_json(pool_->result()));
+  EXPECT_EQ(results.at("statistics").at("answer").at(0),
+            "Fake.Mount costs more on stock: 6.00 disk writes per operation instead of 1.00");
+  EXPECT_EQ(results.at("costs").at(0).at("grown"), true);
+}
+
+TEST_F(AgainstStrategyTest, UnchangedCostsSayWhatWasCompared) {
+  options_.repeat = 1;
+  compare_kernels([](const Trial&) {
+    CaseResult result = passed();
+    result.add_metric(kDiskWritesPerOp.key, 1);
+    return result;
+  });
+  const std::string answer = pool_->result().statistics.at("answer").dump();
+  EXPECT_THAT(answer, testing::HasSubstr("No count per operation has grown on stock in 1 case that"));
+  EXPECT_THAT(answer, testing::HasSubstr("--repeat 5"));
 }
 
 TEST_F(AgainstStrategyTest, NoVerdictAtAllExitsWith4) {

@@ -20,6 +20,7 @@ std::string results_json(const RunResult& run) {
                     {"errors", n.errors},     {"retried", n.retried}, {"expected", n.expected_failures},
                     {"line", summary_line(n)}};
   out["rates"] = rates_json(repeated_case_rates(run.cases), stopping_rule_of(run));
+  if (run.statistics.contains("costs")) out["costs"] = run.statistics.at("costs");
   return pretty_json(out);
 }
 
