@@ -41,6 +41,7 @@ class PatchSummaryWriter {
   std::vector<std::string> lines() {
     write_caveats();
     write_verdict();
+    write_grown_costs();
     write_new_findings();
     write_other_differences();
     if (!answer_.linux_version.empty() && !found_.compared_cases.empty()) write_line_coverage();
@@ -204,10 +205,21 @@ class PatchSummaryWriter {
   void write_no_difference() {
     const bool has_remarks =
         std::ranges::count(found_.single_kernel_findings, kWithPatch, &SingleKernelFinding::kernel_side) > 0;
+    if (std::ranges::any_of(found_.costs, &CostComparison::grown))
+      return out_.add_paragraph(fmt::format("It costs more. No other difference in {}. {}",
+                                            format_count_with_noun(found_.compared_cases.size(), "case"),
+                                            has_probe_results() ? "" : kCoverageUnknownText));
     out_.add_paragraph(fmt::format("No difference in {}{}. {}",
                                    format_count_with_noun(found_.compared_cases.size(), "case"),
                                    has_remarks ? ", apart from what is probably chance" : "",
                                    has_probe_results() ? "" : kCoverageUnknownText));
+  }
+
+  void write_grown_costs() {
+    std::vector<std::string> entries;
+    for (const CostComparison& cost : found_.costs)
+      if (cost.grown) entries.push_back(cost.text());
+    write_list(fmt::format("Costs that grow with {}:", subject()), entries);
   }
 
   void write_inconclusive() {

@@ -176,6 +176,7 @@ nlohmann::json patch_result_json(const PatchTestResult& answer) {
             {"why", answer.skipped_cases_by_reason},
             {"files", answer.apply_result.left_out.size()}}},
           {"differences", differences},
+          {"costs", found.costs},
           {"seen_only_with", single_kernel_findings_json(found, kWithPatch)},
           {"seen_only_without", single_kernel_findings_json(found, kWithoutPatch)},
           {"blamed_patches", blamed},

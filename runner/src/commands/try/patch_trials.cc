@@ -37,6 +37,14 @@ bool any_passed(const TrialResults& results) {
                      [](const CaseResult& one) { return one.verdict == Verdict::pass; });
 }
 
+std::vector<MetricValues> metrics_of_passed_runs(const std::vector<PatchRun>& runs, size_t kernel_side) {
+  std::vector<MetricValues> out;
+  for (const PatchRun& run : runs)
+    if (run.kernel_side == kernel_side && run.results.front().verdict == Verdict::pass)
+      out.push_back(run.results.front().facts);
+  return out;
+}
+
 }  // namespace
 
 const TrialResults* PatchTrialScheduler::Case::first_run(size_t side) const {
@@ -313,6 +321,9 @@ PatchFindings PatchTrialScheduler::findings() const {
   bool passed = false;
   for (const Case& one : cases_) {
     add_case_to_findings(one, out);
+    for (const CostComparison& cost : compare_costs(one.name, metrics_of_passed_runs(one.runs, kWithoutPatch),
+                                                    metrics_of_passed_runs(one.runs, kWithPatch)))
+      out.costs.push_back(cost);
     // A result from the cache is left out here, because it does not prove that cases can pass on this host
     // now.
     passed = passed || std::any_of(one.runs.begin() + (one.cached ? 1 : 0), one.runs.end(),

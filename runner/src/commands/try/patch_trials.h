@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "commands/try/difference.h"
+#include "stats/cost_comparison.h"
 #include "stats/noisy_bisect.h"
 
 namespace o2lab {
@@ -31,6 +32,7 @@ struct PatchTrial {
 struct PatchFindings {
   std::vector<PatchDifference> differences;
   std::vector<SingleKernelFinding> single_kernel_findings;
+  std::vector<CostComparison> costs;        ///< the costs with the patches, compared with those without
   std::vector<std::string> compared_cases;  ///< cases with a verdict both with and without the patches
   std::vector<std::string> failed_on_both;  ///< cases that failed both with and without the patches
   std::vector<CaseResult>

@@ -38,6 +38,21 @@ TEST(PatchTrialScheduler, RunsPassesOnceFailuresTwiceAndSkipsCachedRuns) {
   EXPECT_EQ(simulation.verdict(), PatchVerdict::no_difference);
 }
 
+TEST(PatchTrialScheduler, GrownCostLeadsTheAnswerAndKeepsTheExitCode) {
+  const SimulatedTry simulation(PatchTrialScheduler({}, kCases), [](const PatchTrial& trial) {
+    CaseResult result = make_result(trial.case_name, "");
+    result.add_metric(kDiskWritesPerOp.key,
+                      trial.case_name == "B.b" && trial.applied_patch_count > 0 ? 6 : 1);
+    return TrialResults{result};
+  });
+  const std::string text = format_patch_summary(simulation.answer);
+  EXPECT_TRUE(text.starts_with("It costs more. No other difference in 3 cases.")) << text;
+  EXPECT_NE(text.find("B.b: 6.00 disk writes per operation instead of 1.00"), std::string::npos) << text;
+  EXPECT_EQ(text.find("A.a"), std::string::npos) << text;
+  EXPECT_EQ(patch_result_json(simulation.answer).at("costs").size(), 3U);
+  EXPECT_EQ(exit_code(simulation.verdict()), 0);
+}
+
 TEST(PatchTrialScheduler, ATrialThatDoesNotFitWaits) {
   PatchTrialScheduler plan({}, kCases);
   EXPECT_EQ(plan.start_next_trial().value().applied_patch_count, 1U);

@@ -63,6 +63,14 @@ StackChoice cluster_stack_for_changed_files(const std::vector<std::string>& path
   return choice;
 }
 
+/// Returns true if the cases Cost.*, which run OCFS2 on o2cb, execute code of the kernel source file `path`.
+bool is_covered_by_cost_cases(const std::string& path) {
+  if (path.starts_with("fs/ocfs2/"))
+    return !path.starts_with("fs/ocfs2/dlmfs/") && !is_only_covered_by_dlm_stack(path);
+  const bool is_vfs = fs::path(path).parent_path() == "fs";
+  return is_vfs || path.starts_with("fs/jbd2/") || path.starts_with("mm/") || path.starts_with("block/");
+}
+
 CasesToTry cases_to_try(const TryArguments& arguments, const RunArguments& options,
                         const std::vector<std::string>& default_cases, const RunOptions& run,
                         const std::vector<std::string>& paths) {
@@ -74,6 +82,9 @@ CasesToTry cases_to_try(const TryArguments& arguments, const RunArguments& optio
   if (!by_paths || !std::ranges::all_of(paths, is_only_covered_by_dlm_stack))
     for (const std::string& name : default_cases)
       if (std::ranges::count(names, name) == 0) names.push_back(name);
+  if (by_paths && std::ranges::any_of(paths, is_covered_by_cost_cases))
+    for (const RegisteredCase* one : cases_selected_by({{"Cost.*"}, "all", {}, {}}))
+      if (std::ranges::count(names, one->full_name()) == 0) names.push_back(one->full_name());
   CasesToTry out;
   // select_case_variants() registers new cases, which invalidates pointers to registered cases. This loop
   // must therefore run before the next loop stores such pointers.
@@ -211,8 +222,9 @@ int try_command(Args& args) {
           "--cases", options.patterns,
           "Run only these cases, including nightly ones: a name with the wildcards * and ?, or a script. May be repeated")
       .repeatable();
-  args.add("--selection", options.selection,
-           "Set of cases to run. lab-test: all cases except the nightly ones; all: every case")
+  args.add(
+          "--selection", options.selection,
+          "Set of cases to run. lab-test: all cases except the nightly ones, and Cost.* if the patch changes code that they run; all: every case")
       .one_of({"lab-test", "all"})
       .shows_default();
   add_stack_options(args, options.stacks, options.file_systems);
