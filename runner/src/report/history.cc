@@ -8,6 +8,7 @@
 
 #include "base/error.h"
 #include "base/paths.h"
+#include "judge/cost_metrics.h"
 #include "report/merge.h"
 #include "report/outcome.h"
 #include "report/run_events.h"
@@ -53,13 +54,19 @@ CREATE INDEX reports_by_case ON reports(case_id);
 )sql",
     // Schema version 3 adds the real time that a case took on the host. The column is null for cases that
     // were stored with an older schema.
-    "ALTER TABLE cases ADD COLUMN host_time_ns INTEGER;"};
+    "ALTER TABLE cases ADD COLUMN host_time_ns INTEGER;",
+    // Schema version 4 adds the metrics of judge/cost_metrics.h.
+    R"sql(
+CREATE TABLE costs(case_id INTEGER NOT NULL REFERENCES cases(id) ON DELETE CASCADE, metric TEXT, value REAL);
+CREATE INDEX costs_by_case ON costs(case_id);
+)sql"};
 
 constexpr auto kNewestSchemaVersion = static_cast<int64_t>(kMigrations.size());
 /// The oldest schema version that this code can read. Every o2lab release understands it. The schema is
 /// upgraded further only when a write needs a newer column, because older releases refuse a newer database.
 constexpr int64_t kMinReadableSchemaVersion = 2;
 constexpr int64_t kSchemaVersionWithHostTimeColumn = 3;
+constexpr int64_t kSchemaVersionWithCostsTable = 4;
 
 int64_t schema_version(Database& db, const std::string& name = "main") {
   Statement version = db.prepare("PRAGMA " + name + ".user_version");
@@ -72,6 +79,11 @@ void upgrade_schema(Database& db, int64_t target_version) {
   const int64_t found = schema_version(db);
   for (int64_t step = found; step < target_version; ++step) db.run(kMigrations.at(static_cast<size_t>(step)));
   if (found < target_version) db.run(fmt::format("PRAGMA user_version = {}", target_version));
+}
+
+bool has_cost_metrics(const CaseResult& result) {
+  return std::ranges::any_of(kCostMetrics,
+                             [&](const CostMetric& metric) { return result.facts.contains(metric.key); });
 }
 
 }  // namespace
@@ -121,6 +133,7 @@ bool RunHistory::add(const RunResult& run, const fs::path& run_dir,
   const auto has_host_time = [](const CaseResult& c) { return c.waited() != c.duration(); };
   if (std::any_of(run.cases.begin(), run.cases.end(), has_host_time))
     upgrade_schema(db_, kSchemaVersionWithHostTimeColumn);
+  if (std::ranges::any_of(run.cases, has_cost_metrics)) upgrade_schema(db_, kSchemaVersionWithCostsTable);
   Statement add_case = db_.prepare(
       "INSERT OR IGNORE INTO cases(run, name, folder, flavour, verdict, class, reason, duration_ns, attempts, expected) VALUES(?,?,?,?,?,?,?,?,?,?)");
   Statement add_report = db_.prepare("INSERT INTO reports VALUES(?,?,?,?,?)");
@@ -163,6 +176,9 @@ bool RunHistory::add(const RunResult& run, const fs::path& run_dir,
           .bind(one.upper)
           .bind(one.ok ? 1 : 0)
           .run();
+    for (const CostMetric& metric : kCostMetrics)
+      if (const auto cost = c.facts.find(metric.key); cost != c.facts.end())
+        db_.prepare("INSERT INTO costs VALUES(?,?,?)").bind(id).bind(cost->first).bind(cost->second).run();
     if (i < case_events.size())
       for (const ReactionTime& one : case_events[i].cluster_reaction_times)
         add_time.bind(id).bind(one.kind).bind(one.seconds).run();
@@ -185,7 +201,9 @@ void RunHistory::copy_runs_from(const fs::path& other, const fs::path& folder) {
     if (db_.changed_row_count() > 0) {
       upgrade_schema(db_, schema_version(db_, "other"));
       db_.run("INSERT INTO main.cases SELECT * FROM other.cases WHERE run IN (SELECT id FROM main.runs)");
-      for (const char* table : {"intervals", "times", "reports"})
+      std::vector<const char*> tables{"intervals", "times", "reports"};
+      if (schema_version(db_, "other") >= kSchemaVersionWithCostsTable) tables.push_back("costs");
+      for (const char* table : tables)
         db_.run(fmt::format(
             "INSERT INTO main.{0} SELECT * FROM other.{0} WHERE case_id IN (SELECT id FROM main.cases)",
             table));
@@ -193,6 +211,16 @@ void RunHistory::copy_runs_from(const fs::path& other, const fs::path& folder) {
     transaction.commit();
   }
   db_.run("DETACH other");
+}
+
+void RunHistory::read_costs(std::vector<StoredCase>& cases) {
+  if (schema_version(db_) < kSchemaVersionWithCostsTable) return;
+  Statement costs = db_.prepare("SELECT metric, value FROM costs WHERE case_id = ?");
+  for (StoredCase& one : cases) {
+    costs.bind(one.id);
+    while (costs.step()) one.costs[costs.text(0)] = costs.real(1);
+    costs.run();
+  }
 }
 
 std::map<std::string, Duration> RunHistory::median_case_durations(const std::string& flavour,

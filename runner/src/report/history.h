@@ -59,6 +59,7 @@ class RunHistory {
 
  private:
   std::vector<StoredCase> read_cases(Statement& found);
+  void read_costs(std::vector<StoredCase>& cases);
   Database db_;
 };
 

@@ -160,6 +160,7 @@ std::vector<StoredCase> RunHistory::read_cases(Statement& found) {
     reports.run();
     out.push_back(std::move(one));
   }
+  read_costs(out);
   return out;
 }
 

@@ -192,6 +192,22 @@ TEST_F(HistoryTest, SchemaIsUpgradedOnlyWhenAWriteNeedsIt) {
   EXPECT_EQ(schema(), 3);
 }
 
+TEST_F(HistoryTest, AddsTheTableOfCostsToAnExistingDatabaseAndCopiesIt) {
+  RunHistory history(file_);
+  add(history, run(1));
+  RunResult measured = run(2);
+  measured.cases[0].facts = {{"disk_writes_per_op", 1.5}, {"node_cpu_seconds", 3}};
+  add(history, measured);
+  RunHistory copy(dir_ / "copy.db");
+  copy.copy_runs_from(file_, dir_);
+  for (RunHistory* one : {&history, &copy}) {
+    const std::vector<StoredCase> stored = one->cases(measured.cases[0].full_name());
+    ASSERT_THAT(stored, SizeIs(2));
+    EXPECT_THAT(stored[0].costs, SizeIs(0));
+    EXPECT_EQ(stored[1].costs, (MetricValues{{"disk_writes_per_op", 1.5}}));
+  }
+}
+
 TEST_F(HistoryTest, UpgradesOlderDatabase) {
   {
     RunHistory history(file_);

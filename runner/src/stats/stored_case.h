@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "judge/cost_metrics.h"
 #include "judge/failure_signature.h"
 #include "judge/result.h"
 
@@ -66,6 +67,7 @@ struct StoredCase {
   Duration duration{};
   std::vector<Interval> intervals;
   std::vector<StoredKernelReport> kernel_reports;
+  MetricValues costs;  ///< empty unless the case measures costs
   bool failed() const { return verdict == "fail" || verdict == "error"; }
   /// True if the result says something about the kernel: it is neither a skip nor an error.
   bool has_verdict() const { return verdict == "pass" || verdict == "fail"; }

@@ -97,9 +97,9 @@ static int run_nightly_report_command(const NightlyReportOptions& options) {
     return 4;
   }
   const int64_t begin = night.front().started_ns;
-  NightlyReport nightly =
-      build_nightly_report(night, tonight, history.earlier_cases(begin, options.against_runs),
-                           history.kernel_reports_before(begin));
+  NightlyReport nightly = build_nightly_report(
+      night, tonight, history.earlier_cases(begin, options.against_runs),
+      history.kernel_reports_before(begin), AcceptedCosts(default_run_options().repository));
   nightly.unfinished_run_ids = unfinished_nightly_run_ids(night, options);
   const fs::path page =
       fs::absolute(options.page.empty() ? options.results / "morning.html" : fs::path(options.page));
@@ -150,12 +150,13 @@ to those that still exist. For runs made with `o2lab run --results DIR`, use `o2
                  it, because the slow results then become part of the baseline. A case that slowed down no
                  more than the others is not listed: a busy host, or a kernel that is slower everywhere,
                  appears only in the header of the HTML report
+  costs more     a case Cost.* needs over 20 % more disk writes, flushes or cluster messages per operation
   kernel report  reports with the same title and top stack frames count as one, across cases, nodes and runs
   fixed, still failing, failing as expected, did not run: listed, but do not cause exit code 1
 
 If nothing has changed, at most 2 in 100 reports still show a changed duration or failure rate.
-Exit: 0 nothing new; 1 a new failure, slowdown or kernel report, a case that no longer gets a verdict, or a
-run that did not finish; 4 nothing ran, or nothing within the last day (--max-age).
+Exit: 0 nothing new; 1 a new failure, slowdown, grown cost or kernel report, a case that no longer gets a
+verdict, or a run that did not finish; 4 nothing ran, or nothing within the last day (--max-age).
 
   0 7 * * *  o2lab morning --mail --out /srv/www/o2lab.html       in a crontab: mails the paragraph
   o2lab morning --night results/latest --against 50

@@ -99,6 +99,7 @@ bool NightlyReport::has_anything_new() const {
   const auto is_new = [](const auto& one) { return one.is_new; };
   return !unfinished_run_ids.empty() || std::any_of(cases.begin(), cases.end(), is_new) ||
          std::any_of(duration_changes.slower.begin(), duration_changes.slower.end(), is_new) ||
+         std::any_of(grown_costs.begin(), grown_costs.end(), is_new) ||
          std::any_of(kernel_reports.begin(), kernel_reports.end(), is_new);
 }
 
@@ -114,11 +115,13 @@ std::vector<StoredRun> latest_nightly_runs(std::vector<StoredRun> runs, int64_t 
 
 NightlyReport build_nightly_report(std::vector<StoredRun> night, const std::vector<StoredCase>& tonight,
                                    const std::vector<StoredCase>& earlier,
-                                   const std::vector<FirstSeenKernelReport>& known_reports) {
+                                   const std::vector<FirstSeenKernelReport>& known_reports,
+                                   const AcceptedCosts& accepted_costs) {
   NightlyReport out;
   out.runs = std::move(night);
   out.cases = classify_cases(tonight, earlier);
   out.duration_changes = find_duration_changes(tonight, earlier);
+  out.grown_costs = find_grown_costs(tonight, earlier, accepted_costs);
   out.kernel_reports = group_kernel_reports(tonight, known_reports);
   add_missing_cases(out, tonight, earlier);
   return out;

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "bugs/accepted_costs.h"
 #include "stats/comparison.h"
 #include "stats/failure_rate.h"
 #include "stats/rate_change.h"
@@ -86,6 +87,14 @@ struct DurationChanges {
   OverallDurationChange overall;
 };
 
+/// A count per operation that is higher in the latest nightly run than in earlier runs.
+struct GrownCost {
+  CaseKey key;
+  CostComparison comparison;
+  std::string linked_run_id, linked_case_dir;  ///< run and case directory of the last measurement
+  bool is_new = false;  ///< the cost is not accepted, and the previous nightly report did not show it
+};
+
 /// A kernel report (such as an oops or a lockdep warning) that occurred in the latest nightly run.
 struct NightlyKernelReport {
   ReportFingerprint fingerprint;
@@ -110,6 +119,7 @@ struct NightlyReport {
   std::vector<StoredRun> runs;     ///< the runs that make up the latest nightly run, oldest first
   std::vector<NightlyCase> cases;  ///< all cases of the latest nightly run, sorted by name
   DurationChanges duration_changes;
+  std::vector<GrownCost> grown_costs;
   std::vector<NightlyKernelReport> kernel_reports;  ///< kernel reports, those never seen before first
   /// cases that ran in the previous week, but not in the latest nightly run
   std::vector<MissingCase> missing_cases;
@@ -131,13 +141,17 @@ std::vector<StoredRun> latest_nightly_runs(std::vector<StoredRun> runs, int64_t 
 /// first. `known_reports` holds the kernel reports of earlier runs.
 NightlyReport build_nightly_report(std::vector<StoredRun> night, const std::vector<StoredCase>& tonight,
                                    const std::vector<StoredCase>& earlier,
-                                   const std::vector<FirstSeenKernelReport>& known_reports);
+                                   const std::vector<FirstSeenKernelReport>& known_reports,
+                                   const AcceptedCosts& accepted_costs = {});
 
 // The following functions each compute one section of the report for build_nightly_report().
 std::vector<NightlyCase> classify_cases(const std::vector<StoredCase>& tonight,
                                         const std::vector<StoredCase>& earlier);
 DurationChanges find_duration_changes(const std::vector<StoredCase>& tonight,
                                       const std::vector<StoredCase>& earlier);
+std::vector<GrownCost> find_grown_costs(const std::vector<StoredCase>& tonight,
+                                        const std::vector<StoredCase>& earlier,
+                                        const AcceptedCosts& accepted);
 std::vector<NightlyKernelReport> group_kernel_reports(
     const std::vector<StoredCase>& tonight, const std::vector<FirstSeenKernelReport>& known_reports);
 

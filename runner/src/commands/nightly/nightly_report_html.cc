@@ -167,6 +167,20 @@ std::string duration_changes_html(const std::vector<DurationChange>& changes, co
   return out + kTableEnd;
 }
 
+std::string grown_costs_html(const std::vector<GrownCost>& costs, const RunFileLinks& links) {
+  if (costs.empty()) return "";
+  std::string out =
+      section_heading_html("Grown costs", costs.size(),
+                           "These counts are more than 20 % higher than their median in earlier runs.") +
+      kTableBegin + "<tr><th></th><th>Cost</th><th>Details</th></tr>\n";
+  for (const GrownCost& cost : costs)
+    out += fmt::format(
+        "<tr><td>{}</td><td>{}</td><td>{}</td></tr>\n",
+        cost.is_new ? "<span class=\"badge fail\">new</span>" : "<span class=\"badge skip\">known</span>",
+        escape_html(text_of(cost)), file_links_html(links, cost.linked_run_id, cost.linked_case_dir));
+  return out + kTableEnd;
+}
+
 std::string nightly_kernel_reports_html(const NightlyReport& nightly, const RunFileLinks& links) {
   if (nightly.kernel_reports.empty()) return "";
   std::string out =
@@ -276,6 +290,7 @@ std::string nightly_report_html(const NightlyReport& nightly, const RunFileLinks
       section(CaseStatus::no_verdict, "Without a verdict",
               "These cases ended with an infrastructure error (INFRA), which says nothing about the kernel.");
   out += duration_changes_html(nightly.duration_changes.slower, links, nightly.duration_changes, "Slower");
+  out += grown_costs_html(nightly.grown_costs, links);
   out += nightly_kernel_reports_html(nightly, links);
   out += section(CaseStatus::still_failing, "Still failing",
                  "These cases have been failing since the run shown.");

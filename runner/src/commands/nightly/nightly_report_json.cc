@@ -53,6 +53,15 @@ ordered_json json_of(const DurationChange& t) {
   return out;
 }
 
+ordered_json json_of(const GrownCost& cost) {
+  ordered_json out = json_of(cost.key);
+  out.update(ordered_json(nlohmann::json(cost.comparison)));
+  out["new"] = cost.is_new;
+  out["run"] = cost.linked_run_id;
+  out["folder"] = cost.linked_case_dir;
+  return out;
+}
+
 ordered_json json_of(const NightlyKernelReport& r) {
   return {{"title", r.fingerprint.title},
           {"frames", r.fingerprint.frames},
@@ -112,6 +121,7 @@ ordered_json nightly_report_json(const NightlyReport& nightly) {
             {"overall", nightly.duration_changes.overall.text()},
             {"slower", array_of(nightly.duration_changes.slower)},
             {"faster", array_of(nightly.duration_changes.faster)}}},
+          {"costs", array_of(nightly.grown_costs)},
           {"reports", array_of(nightly.kernel_reports)},
           {"missing", array_of(nightly.missing_cases)},
           {"flavours_not_run", array_of(nightly.missing_configurations)}};

@@ -71,6 +71,12 @@ std::string text_of(const DurationChange& change) {
                      slower ? range.low : -range.high);
 }
 
+std::string text_of(const GrownCost& cost) {
+  const bool reported_before = !cost.is_new && cost.comparison.is_unaccepted_growth();
+  return fmt::format("{}: {}{}", label_of(cost.key), cost.comparison.change_text(),
+                     reported_before ? " (reported before)" : "");
+}
+
 std::string occurrences_text(const NightlyKernelReport& report) {
   return fmt::format("{} on {}, in {}", report.occurrence_count, fmt::join(report.nodes, ", "),
                      abbreviated_list(report.cases));
@@ -86,6 +92,7 @@ std::string nightly_report_headline(const NightlyReport& nightly) {
   add(nightly.cases_with_status(CaseStatus::new_failure).size(), "new failure", "new failures");
   add(cases_without_verdict(nightly).size(), "case lost its verdict", "cases lost their verdict");
   add(items_marked_new(nightly.duration_changes.slower).size(), "slowdown", "slowdowns");
+  add(items_marked_new(nightly.grown_costs).size(), "grown cost", "grown costs");
   add(items_marked_new(nightly.kernel_reports).size(), "new kernel report", "new kernel reports");
   return parts.empty() ? "Nothing new" : fmt::format("{}", fmt::join(parts, ", "));
 }
@@ -99,6 +106,8 @@ std::string nightly_report_text(const NightlyReport& nightly) {
     for (const DurationChange& time : *times)
       out += fmt::format("{:<14}{}, {}{}\n", time.shift.median > 0 ? "slower" : "faster", label_of(time.key),
                          text_of(time), time.is_new ? "" : " (reported before)");
+  for (const GrownCost& cost : nightly.grown_costs)
+    out += fmt::format("{:<14}{}\n", "costs more", text_of(cost));
   for (const NightlyKernelReport& report : nightly.kernel_reports)
     out += fmt::format("{:<14}{}: {}{}\n", report.is_new ? "new report" : "known report",
                        report.fingerprint.title, occurrences_text(report),
@@ -127,10 +136,12 @@ std::string nightly_report_mail(const NightlyReport& nightly, const std::string&
     details.push_back("failing: " + abbreviated_list(names_of(failures)));
   if (const auto without = cases_without_verdict(nightly); !without.empty())
     details.push_back("without a verdict: " + abbreviated_list(names_of(without)));
-  std::vector<std::string> slower, reports;
+  std::vector<std::string> slower, costs, reports;
   for (const DurationChange* time : items_marked_new(nightly.duration_changes.slower))
     slower.push_back(label_of(time->key) + ", " + text_of(*time));
   if (!slower.empty()) details.push_back("slower: " + abbreviated_list(slower));
+  for (const GrownCost* cost : items_marked_new(nightly.grown_costs)) costs.push_back(text_of(*cost));
+  if (!costs.empty()) details.push_back("costs: " + abbreviated_list(costs));
   for (const NightlyKernelReport* report : items_marked_new(nightly.kernel_reports))
     reports.push_back(fmt::format("{} ({} times)", report->fingerprint.title, report->occurrence_count));
   if (!reports.empty()) details.push_back("reports: " + abbreviated_list(reports));

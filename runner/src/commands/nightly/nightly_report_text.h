@@ -14,6 +14,8 @@ std::string nightly_report_headline(const NightlyReport& nightly);
 /// and after, and the confidence bound nearest to zero. Example: "mount: slower by 1.50 s (4.10 to 5.60 s),
 /// at least 1.21 s".
 std::string text_of(const DurationChange& change);
+/// Names the case and the change of its cost.
+std::string text_of(const GrownCost& cost);
 /// Describes how often, on which nodes and in which cases a kernel report occurred, in the form "COUNT on
 /// NODES, in CASES".
 std::string occurrences_text(const NightlyKernelReport& report);
