@@ -3,6 +3,7 @@
 # Guards: a file that grows after CoW writes to its new cluster, not to the one that it has left
 # Nodes: 1
 # Format: -b 1024 -C 65536 --fs-features=refcount
+# Selection: nightly
 sectors() { node1 "xfs_io -c fiemap $*" | awk -F'[ .]+' '$5 { for (s = $4; s <= $5; s += 8) print s }'; }
 node1 'xfs_io -fd -c "pwrite -q -S 0x6f -b 1m 0 64m" -c fsync /mnt/old'
 stale=$(sectors /mnt/old)

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Guards: the node that loses the race to create a file opens the existing file, unless O_EXCL or the mode of that file forbids it
 # Nodes: 2
+# Selection: nightly
 # race PREFIX COMMAND: runs "PREFIX sh -c COMMAND" on both nodes, and leaves the output and the exit status in /run/result. Both
 # nodes have cached that /mnt/f is missing, and the delay keeps each from learning of the other before it requests the directory
 # lock. The race is repeated if a node started too late for that.

@@ -3,6 +3,7 @@
 # Guards: the head of a new cluster reads as zeros after a direct write past EOF, also if writeback runs during the write
 # Nodes: 1
 # Format: -b 1024 -C 16384
+# Selection: nightly
 # A journal commit would wait for the held disk, and could block the writes before they reach the bug.
 sectors() { node1 "xfs_io -c fiemap $*" | awk -F'[ .]+' '$5 { for (s = $4; s <= $5; s += 8) print s }'; }
 node1 'xfs_io -fd -c "pwrite -q -S 0x6f -b 1m 0 64m" -c fsync /mnt/old'

@@ -3,6 +3,7 @@
 # Guards: direct writes into holes and past EOF work on a volume with sparse files but without unwritten extents
 # Nodes: 1
 # Format: -b 4096 -C 65536 --fs-features=nounwritten
+# Selection: nightly
 sectors() { node1 "xfs_io -c fiemap $*" | awk -F'[ .]+' '$5 { for (s = $4; s <= $5; s += 8) print s }'; }
 node1 'xfs_io -f -c "pwrite -q -S 0x6f -b 1m 0 16m" -c fsync /mnt/old'
 stale=$(sectors /mnt/old)

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Guards: FIEMAP whose buffer maps the same file reports every extent although another node requests the inode lock exclusively
 # Nodes: 2
+# Selection: nightly
 # start NODE NAME COMMAND: runs COMMAND in the background. /run/NAME.pid has its process ID, and /run/NAME.done appears on success.
 start() { "$1" "($3 & echo \$! >/run/$2.pid; wait \$! && touch /run/$2.done) >/dev/null 2>&1 </dev/null &"; }
 # Succeeds if the command named $2 on node $1 sleeps in a kernel function that matches $3.

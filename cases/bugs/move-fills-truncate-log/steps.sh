@@ -3,6 +3,7 @@
 # Guards: OCFS2_IOC_MOVE_EXT moves a file that has more extents than the truncate log has records
 # Nodes: 1
 # Format: -b 512 -C 4096 -N 1 -J size=4M
+# Selection: nightly
 program=$(mktemp)
 cc -static -o "$program" "$(dirname "$0")/move.c"
 copy "$program" node1:/run/move

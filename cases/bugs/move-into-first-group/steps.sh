@@ -3,6 +3,7 @@
 # Guards: clusters in the first cluster group that OCFS2_IOC_MOVE_EXT has moved a file to are not allocated again
 # Nodes: 1
 # Format: -b 512 -C 4096 -N 1 -J size=4M
+# Selection: nightly
 program=$(mktemp)
 cc -static -o "$program" "$(dirname "$0")/move.c"
 copy "$program" node1:/run/move

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Guards: permission to change the mode, ACL or flags of a file follows the owner and the flags that another node has set
 # Nodes: 2
+# Selection: nightly
 program=$(mktemp)
 cc -static -o "$program" "$(dirname "$0")/change.c"
 copy "$program" node1:/run/change

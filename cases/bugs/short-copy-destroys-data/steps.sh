@@ -3,6 +3,7 @@
 # Guards: a buffered write from a partly unreadable buffer changes only the bytes that it reports as written
 # Nodes: 1
 # Format: -b 1024 -C 65536
+# Selection: nightly
 program=$(mktemp)
 cc -static -o "$program" "$(dirname "$0")/short_write.c"
 copy "$program" node1:/root/short_write

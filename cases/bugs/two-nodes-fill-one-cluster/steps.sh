@@ -3,6 +3,7 @@
 # Guards: with coherency=buffered, direct writes of two nodes to one new cluster both survive, and overwrites share the rw lock
 # Nodes: 2
 # Format: -b 1024 -C 65536
+# Selection: nightly
 sectors() { node1 "xfs_io -c fiemap $*" | awk -F'[ .]+' '$5 { for (s = $4; s <= $5; s += 8) print s }'; }
 node1 'xfs_io -fd -c "pwrite -q -S 0x6f -b 1m 0 64m" -c fsync /mnt/old'
 stale=$(sectors /mnt/old)
