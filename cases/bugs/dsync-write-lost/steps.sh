@@ -16,4 +16,6 @@ crash_after direct 'fallocate -l 64k direct; sync; xfs_io -d -s -c "pwrite -q -S
 crash_after both 'fallocate -l 64k both; sync; xfs_io -d -c "pwrite -q -V 1 -D -S 0x64 0 4k" both'
 crash_after flag 'fallocate -l 64k flag; sync; xfs_io -c "pwrite -q -V 1 -D -S 0x62 0 4k" flag'
 crash_after buffered 'fallocate -l 64k buffered; sync; xfs_io -s -c "pwrite -q -S 0x63 0 4k" buffered'
+# umount waits for the recovery of node1's local allocator. Otherwise the audit after a failure would also report leaked clusters.
+node2 umount /mnt
 expect 'direct: 4096*61 61440*00; both: 4096*64 61440*00; flag: 4096*62 61440*00; buffered: 4096*63 61440*00;' echo "$seen"
