@@ -7,7 +7,7 @@ find_package(fmt REQUIRED)
 pkg_check_modules(NBDKIT REQUIRED IMPORTED_TARGET nbdkit)
 
 add_library(o2lab_filter MODULE filter.cc control.cc gate.cc request_log.cc ../src/disk/disk_rule.cc ../src/disk/disk_rules.cc ../src/disk/write_cache.cc
-                                ../src/base/clock.cc ../src/base/lab_clock.cc ../src/base/error.cc ../src/base/fd.cc)
+                                ../src/base/clock.cc ../src/base/clock_stop.cc ../src/base/lab_clock.cc ../src/base/error.cc ../src/base/fd.cc)
 # A filter loads only into the nbdkit version that it was compiled for, so a new version must force a rebuild. Timestamps do not
 # work, because updated headers may be older than the objects. NBDKIT_VERSION does not work, because it is cached.
 execute_process(COMMAND ${PKG_CONFIG_EXECUTABLE} --modversion nbdkit OUTPUT_VARIABLE version OUTPUT_STRIP_TRAILING_WHITESPACE)

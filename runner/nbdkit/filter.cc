@@ -5,6 +5,7 @@
 //   o2lab-log=FILE         optional: append all requests to FILE, in the format of src/disk/disk_log.h
 //   o2lab-cache=DISK       optional: record writes and flushes in DISK's write cache (src/disk/write_cache.h)
 //   o2lab-clock=FILE       optional: use the lab clock (src/base/lab_clock.h) instead of the host's clock
+//   o2lab-clock-stop=FILE  optional: stop the clock whenever the runner stops it (src/base/clock_stop.h)
 //   o2lab-sector=BYTES     optional: the node's sector size; writes of one sector are logged with their data
 //   o2lab-control=SOCKET   accept one command per line, and reply with one line once it is in effect:
 //     set NUMBER RULE      add a rule, in the syntax of src/disk/disk_rule.h
@@ -30,6 +31,7 @@
 #include <optional>
 #include <string>
 
+#include "base/clock_stop.h"
 #include "base/error.h"
 #include "base/lab_clock.h"
 #include "base/strings.h"
@@ -160,10 +162,11 @@ int on_config(nbdkit_next_config* next, nbdkit_backend* data, const char* key, c
                           : name == "o2lab-control" ? &control_socket
                           : name == "o2lab-cache"   ? &cached_disk
                                                     : nullptr;
-  if (to == nullptr && name != "o2lab-clock") return next(data, key, value);
+  if (to == nullptr && name != "o2lab-clock" && name != "o2lab-clock-stop") return next(data, key, value);
   const std::unique_ptr<char, decltype(&std::free)> path(nbdkit_absolute_path(value), &std::free);
   if (!path) return -1;
   if (name == "o2lab-clock") return run_catching_exceptions([&] { attach_to_lab_clock(path.get()); });
+  if (name == "o2lab-clock-stop") return run_catching_exceptions([&] { follow_clock_stops(path.get()); });
   return run_catching_exceptions([&] { *to = path.get(); });
 }
 
@@ -310,6 +313,7 @@ nbdkit_filter make_filter() {
       R"(o2lab-log=<FILE>        Append every request to FILE.
 o2lab-cache=<DISK>      Simulate a write cache for the image DISK.
 o2lab-clock=<FILE>      Use the lab clock in FILE.
+o2lab-clock-stop=<FILE> Stop the clock while FILE says so.
 o2lab-sector=<BYTES>    Log the data of writes of one sector of this size.
 o2lab-control=<SOCKET>  Accept fault commands on SOCKET (required).)";
   out.config = on_config;

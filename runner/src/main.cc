@@ -15,10 +15,10 @@ namespace o2lab {
 
 using Command = int(Args&);
 Command doctor_command, fuzz_command, build_command, list_command, run_command, up_command, shell_command,
-    exec_command, status_command, down_command, fault_command, heal_command, faults_command, cp_command,
-    ssh_config_command, series_command, bisect_command, try_command, bench_command, plan_command,
-    merge_command, repro_command, new_case_command, new_bug_command, report_command, history_command,
-    compare_command, morning_command;
+    exec_command, status_command, console_command, gdb_command, down_command, fault_command, heal_command,
+    faults_command, cp_command, ssh_config_command, series_command, bisect_command, try_command,
+    bench_command, plan_command, merge_command, repro_command, new_case_command, new_bug_command,
+    report_command, history_command, compare_command, morning_command;
 
 /// Returns the exit code with which a command reports an error that usually has `code`.
 using ErrorExitCode = int(const std::vector<std::string>& args, int code);
@@ -52,7 +52,9 @@ constexpr CommandRow kCommands[] = {
      "Boot a lab and leave it running until `o2lab down`, or for the duration of one command"},
     {"shell", shell_command, "Open a root shell on a node of a running lab"},
     {"exec", exec_command, "Run a command on a node: o2lab exec node2 -- uname -r"},
-    {"status", status_command, "List the running labs and their nodes"},
+    {"status", status_command, "List the running labs with their kernel, nodes, mounts and active faults"},
+    {"console", console_command, "Print the serial console of a node, also after the node has died"},
+    {"gdb", gdb_command, "Debug the kernel of a node with gdb; the whole lab stops at a breakpoint"},
     {"down", down_command, "Shut down a lab that `o2lab up` left running"},
     {"fault", fault_command, "Inject a fault into a node, a network link or a disk path of a running lab"},
     {"heal", heal_command, "Remove one injected fault by its number, or all of them"},

@@ -11,7 +11,7 @@ vm net disk ssh console kernel bash help
 storage
 cluster
 stack workload
-fault
+fault debug
 judge
 caseapi
 suite reproducer

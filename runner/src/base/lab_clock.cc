@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "base/clock_deadline.h"
+#include "base/clock_stop.h"
 #include "base/clock_wakeup.h"
 #include "base/error.h"
 
@@ -96,12 +97,13 @@ bool set_thread_busy(bool on) {
 
 }  // namespace
 
-TimePoint Clock::now() noexcept {
+int64_t running_clock_ns() noexcept {
   const o2lab_clock* page = current_clock_page.load(std::memory_order_acquire);
-  return from_ns(page == nullptr ? host_ns() : o2lab_clock_now(page, host_ns));
+  return page == nullptr ? host_ns() : o2lab_clock_now(page, host_ns);
 }
 
 Duration host_sleep_time(Duration left) {
+  if (left > Duration::zero() && lab_clock_is_stopped()) return kStoppedClockPollInterval;
   const o2lab_clock* page = current_clock_page.load(std::memory_order_acquire);
   if (page == nullptr || left <= Duration::zero()) return left;
   return Duration(o2lab_clock_poll_interval(page, host_ns, left.count(), INT64_MAX));
@@ -146,7 +148,7 @@ LabClock::LabClock(const fs::path& file, ClockSpeed pace, unsigned tsc_khz)
   use_wakeup_pipes_of(file);
   // Continue from Clock::now(): an earlier lab may have left Clock ahead of or behind the host's clock.
   shared_page_->maps[0][0] = {.host = 0,
-                              .lab = to_ns(Clock::now()) - shared_page_->origin,
+                              .lab = running_clock_ns() - shared_page_->origin,
                               .busy_speed = O2LAB_CLOCK_HOST_SPEED,
                               .ff_from_host = INT64_MAX,
                               .ff_until_lab = 0,

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "base/clock_stop.h"
 #include "base/lab_clock.h"
 #include "base/timed_wait.h"
 
@@ -96,6 +97,12 @@ void WaitHub::wait(const std::string& what, Deadline deadline, const Predicate& 
     if (deadline.passed())
       fail(ErrorKind::timeout, "waited {} for {}; last seen: {}", human(Clock::now() - start), what,
            seen.last.empty() ? "nothing" : seen.last);
+    if (lab_clock_is_stopped()) {
+      // The next evaluation would never be due, but a node can still be powered off.
+      std::unique_lock lock(mutex_);
+      changed_.wait_for(lock, kStoppedClockPollInterval);
+      continue;
+    }
     const TimePoint now = Clock::now();
     const Duration pause = ask == Ask::polled ? std::max(every, (now - start) / 50) : every;
     const TimePoint next = std::min(now + pause, deadline.when());

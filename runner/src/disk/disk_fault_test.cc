@@ -142,6 +142,16 @@ TEST_F(FaultyPath, HeldRequestsCompleteOnlyWhileHoldsAreBypassed) {
   EXPECT_THAT(events(), ElementsAre("disk_hang", "disk_fault_on", "disk_fault_off", "disk_released"));
 }
 
+TEST_F(FaultyPath, FaultCanBeRemovedWhileItIsBypassed) {
+  const int rule = path_->set({.offset = kMiB, .length = kMiB}, "range");
+  path_->bypass_holds(true);
+  path_->bypass_holds(true);
+  path_->clear(rule);
+  path_->bypass_holds(false);
+  EXPECT_FALSE(path_->faulty());
+  EXPECT_TRUE(io({"write -P 7 1M 512"}));
+}
+
 TEST_F(FaultyPath, EioOutsideARange) {
   path_->set({.action = Action::eio, .offset = kMiB, .length = kMiB, .outside = true}, "rest");
   EXPECT_TRUE(io({"write -P 7 1M 512", "read -P 7 1M 512"}));

@@ -12,6 +12,7 @@
 #include <cerrno>
 #include <cstring>
 
+#include "base/clock_stop.h"
 #include "base/error.h"
 #include "base/installed.h"
 #include "base/strings.h"
@@ -152,6 +153,8 @@ std::vector<std::string> NbdkitDiskPath::nbdkit_command_line() const {
                                "fuamode=discard"};
   if (!options_.log_file.empty()) out.push_back("o2lab-log=" + options_.log_file.native());
   if (!options_.clock_file.empty()) out.push_back("o2lab-clock=" + options_.clock_file.native());
+  if (const fs::path file = clock_stop_file(); !file.empty())
+    out.push_back("o2lab-clock-stop=" + file.native());
   return out;
 }
 
@@ -208,7 +211,7 @@ int NbdkitDiskPath::set_rule(const DiskRule& rule) {
 void NbdkitDiskPath::clear_rule(int number) {
   try {
     log_if_queue_full(rules_.at(number).rule);
-    send_command(fmt::format("clear {}", number));
+    if (!rules_.at(number).bypassed) send_command(fmt::format("clear {}", number));
   } catch (const Error&) {
     // nbdkit 1.32 may abort when it replies to a QEMU that has exited. Ignore the error in that case, because
     // the blocked requests are gone too.
@@ -277,10 +280,11 @@ void NbdkitDiskPath::clear_custom_rules() {
 
 void NbdkitDiskPath::bypass_holds(bool on) {
   const std::lock_guard lock(mutex_);
-  for (const auto& [number, rule] : rules_)
-    if (action_info(rule.rule.action).effect == DiskAction::Effect::holds)
-      send_command(on ? fmt::format("clear {}", number)
-                      : fmt::format("set {} {}", number, text_of(rule.rule)));
+  for (auto& [number, rule] : rules_) {
+    if (action_info(rule.rule.action).effect != DiskAction::Effect::holds || rule.bypassed == on) continue;
+    send_command(on ? fmt::format("clear {}", number) : fmt::format("set {} {}", number, text_of(rule.rule)));
+    rule.bypassed = on;
+  }
 }
 
 void NbdkitDiskPath::heal() {

@@ -124,6 +124,7 @@ class NbdkitDiskPath final : public DiskPath {
   struct Rule {
     DiskRule rule;
     nlohmann::json fields;  ///< the JSON fields of the events that log this rule; null for an OnOffFault
+    bool bypassed = false;  ///< bypass_holds() has removed the rule from the filter
   };
 
   Options options_;

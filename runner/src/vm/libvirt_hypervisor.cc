@@ -20,8 +20,10 @@
 #include "base/paths.h"
 #include "base/process.h"
 #include "base/signals.h"
+#include "base/strings.h"
 #include "vm/disk_resize.h"
 #include "vm/domain_xml.h"
+#include "vm/gdb_stub.h"
 #include "vm/libvirt_connection.h"
 #include "vm/libvirt_events.h"
 #include "vm/saved_devices.h"
@@ -78,7 +80,7 @@ void kill_qemu(pid_t pid) {
   for (int tries = 0; tries < 20 && ::kill(pid, 0) == 0; ++tries) ::poll(nullptr, 0, 1);
 }
 
-class LibvirtDomain : public Domain {
+class LibvirtDomain : public Domain, public GdbStub {
  public:
   LibvirtDomain(DomainHandle handle, std::string name, pid_t pid, bool local, LibvirtEvents& events)
       : handle_(std::move(handle)), name_(std::move(name)), pid_(pid), local_(local), events_(events) {}
@@ -122,6 +124,24 @@ class LibvirtDomain : public Domain {
   void grow_disk(size_t index, const Disk& disk) override {
     resize_nbd_disk(QmpMonitor(handle_.get(), name_), index, disk);
   }
+  void start_gdb_stub(const fs::path& socket) override {
+    if (has_gdb_stub_) return;
+    const QmpMonitor monitor(handle_.get(), name_);
+    const nlohmann::json address{{"type", "unix"}, {"data", {{"path", socket.native()}}}};
+    const nlohmann::json backend{{"type", "socket"},
+                                 {"data", {{"addr", address}, {"server", true}, {"wait", false}}}};
+    monitor.execute("chardev-add", {{"id", "o2lab-gdb"}, {"backend", backend}});
+    // QMP has no command for the stub, and the human monitor reports errors only as text.
+    const std::string reply =
+        monitor.execute("human-monitor-command", {{"command-line", "gdbserver chardev:o2lab-gdb"}})
+            .get<std::string>();
+    if (!contains(reply, "Waiting for gdb connection"))
+      fail(ErrorKind::environment, "{}: QEMU cannot start its gdb stub: {}", name_,
+           trimmed(first_line(reply)));
+    has_gdb_stub_ = true;
+  }
+  // libvirt learns of a stop from an event, which may not have arrived yet, so resume() could refuse.
+  void leave_debug_stop() override { QmpMonitor(handle_.get(), name_).execute("cont"); }
   bool active() override {
     if (!ended_ && virDomainIsActive(handle_.get()) != 1) ended_ = true;
     return !ended_;
@@ -154,6 +174,7 @@ class LibvirtDomain : public Domain {
   bool local_;
   LibvirtEvents& events_;
   std::atomic<bool> ended_ = false;
+  std::atomic<bool> has_gdb_stub_ = false;
   std::atomic<Duration::rep> cpu_ns_ = 0;
 };
 

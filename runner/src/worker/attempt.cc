@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "worker/attempt.h"
 
+#include <poll.h>
+
 #include <algorithm>
 #include <cctype>
 #include <set>
 
 #include "base/installed.h"
+#include "base/signals.h"
 #include "base/user_text.h"
 #include "caseapi/lab.h"
 #include "caseapi/servers.h"
@@ -364,16 +367,10 @@ void CaseAttempt::wait_for_user(const CaseSpec& spec) {
              "\n{}.{} failed and --keep was given: {}\nNodes that still run:\n{}Ctrl-C ends the run.\n",
              spec.suite, spec.name, so_far.reason(), shell_commands.empty() ? "  none\n" : shell_commands);
   if (lab_.options().on_keep) lab_.options().on_keep();
-  try {
-    lab_.hub().wait(
-        "Ctrl-C", Deadline::in(24h * 7),
-        [this] {
-          return PredicateResult{lab_.interrupted(), ""};
-        },
-        200ms);
-  } catch (const Error&) {
-    // The result is final, so a node that dies while the user inspects it changes nothing.
-  }
+  // The hub of the lab would end this wait at a kernel report or a node's death, which the user wants to
+  // inspect. Without an idle wait, the clock also does not fast-forward while the user works.
+  for (pollfd signalled{stop_signal_fd(), POLLIN, 0}; !lab_.interrupted(); ::poll(&signalled, 1, 200))
+    for (Node* node : live_cluster_.cluster().running_nodes()) node->flush_reports();
 }
 
 }  // namespace o2lab

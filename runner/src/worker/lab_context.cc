@@ -77,6 +77,7 @@ LabContext::LabContext(const RunOptions& options, const StopFd& stop, const Make
   events_ = std::make_unique<EventLog>(events_file());
   events_->add(0, event_type::kRunStarted, {{"id", result_.id}, {"command", options.command}});
 
+  stoppable_clock_.emplace(runtime_dir_);
   keys_ = make_run_keys();
   write_file(runtime_dir_ / "ssh_host_key", keys_.host_key, 0600);
   write_file(runtime_dir_ / "authorized_keys", keys_.authorized_keys, 0600);

@@ -4,9 +4,11 @@
 
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "base/clock_stop.h"
 #include "base/event_log.h"
 #include "base/leftovers.h"
 #include "base/wait.h"
@@ -107,6 +109,7 @@ class LabContext {
   std::unique_ptr<EventLog> events_;
   WaitHub hub_;
   Accel accel_ = Accel::tcg;
+  std::optional<StoppableClock> stoppable_clock_;
   std::unique_ptr<LabClock> clock_;
   ClockSpeed clock_speed_;  ///< the speed of clock_
   std::vector<std::unique_ptr<ImageBuild>> images_;

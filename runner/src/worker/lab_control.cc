@@ -6,6 +6,7 @@
 
 #include <array>
 
+#include "base/clock_stop.h"
 #include "base/error.h"
 #include "base/installed.h"
 #include "base/strings.h"
@@ -19,6 +20,36 @@ namespace {
 
 constexpr const char* kControlSocketName = "control";
 constexpr int kFaultExpiryPollMs = 100;  ///< the poll interval for expiring timed faults
+
+/// Throws ErrorKind::input for a fault that needs a running guest, if gdb has stopped the lab.
+const FaultRequest& require_possible_now(const FaultRequest& request) {
+  if (!lab_clock_is_stopped()) return request;
+  if (validate_fault_request(request).target == FaultKind::Target::node && request.name != "kill")
+    fail(ErrorKind::input, "fault {}: gdb has stopped the lab: enter `continue` in gdb first", request.name);
+  return request;
+}
+
+nlohmann::json reply_of_lab(const fs::path& runtime_dir, const nlohmann::json& request,
+                            std::optional<std::chrono::seconds> limit) {
+  std::error_code error;
+  if (!fs::exists(runtime_dir / kControlSocketName, error))
+    fail(
+        ErrorKind::input,
+        "this lab is running a case and does not accept manual faults: use a lab started with `{} up` or held by --keep",
+        invoked_program_name());
+  const UniqueFd socket = connect_unix(runtime_dir / kControlSocketName);
+  JsonLines lines(socket.get());
+  lines.send(request);
+  pollfd replied{socket.get(), POLLIN, 0};
+  if (limit && ::poll(&replied, 1, static_cast<int>(*limit / 1ms)) == 0)
+    fail(ErrorKind::timeout, "the lab is busy with a fault command");
+  std::optional<nlohmann::json> answer;
+  while (!answer && lines.read_more()) answer = lines.next_message();
+  if (!answer) fail(ErrorKind::infra, "the lab exited before it replied");
+  if (answer->contains("error"))
+    throw Error(answer->value("kind", ErrorKind::infra), answer->value("error", ""));
+  return *answer;
+}
 
 }  // namespace
 
@@ -54,16 +85,18 @@ void LabControl::serve() {
     JsonLines lines(peer.get());
     std::optional<nlohmann::json> request;
     while (!request && lines.read_more()) request = lines.next_message();
-    if (request) lines.send(handle_fault_request(*request));
+    if (request) lines.send(handle_request(*request));
   }
 }
 
-nlohmann::json LabControl::handle_fault_request(const nlohmann::json& request) {
+nlohmann::json LabControl::handle_request(const nlohmann::json& request) {
   try {
     if (before_request_) before_request_();
     const UserInvocation caller{request.value("program", "o2lab"), request.value("lab", "")};
     if (request.contains("fault"))
-      return {{"lines", {faults_.inject_fault(request["fault"].get<FaultRequest>(), caller)}}};
+      return {{"lines",
+               {faults_.inject_fault(require_possible_now(request["fault"].get<FaultRequest>()), caller)}}};
+    if (request.contains("gdb")) return start_gdb_session(request["gdb"].get<int>());
     if (request.contains("heal")) return {{"lines", faults_.heal(request["heal"].get<int>(), caller)}};
     if (request.contains("fuzz_program")) {
       const FuzzProgram program = parse_fuzz_program(request["fuzz_program"].get<std::string>());
@@ -77,22 +110,28 @@ nlohmann::json LabControl::handle_fault_request(const nlohmann::json& request) {
   }
 }
 
-std::vector<std::string> send_lab_request(const fs::path& runtime_dir, const nlohmann::json& request) {
-  std::error_code error;
-  if (!fs::exists(runtime_dir / kControlSocketName, error))
-    fail(
-        ErrorKind::input,
-        "this lab is running a case and does not accept manual faults: use a lab started with `{} up` or held by --keep",
-        invoked_program_name());
-  const UniqueFd socket = connect_unix(runtime_dir / kControlSocketName);
-  JsonLines lines(socket.get());
-  lines.send(request);
-  std::optional<nlohmann::json> answer;
-  while (!answer && lines.read_more()) answer = lines.next_message();
-  if (!answer) fail(ErrorKind::infra, "the lab exited before it replied");
-  if (answer->contains("error"))
-    throw Error(answer->value("kind", ErrorKind::infra), answer->value("error", ""));
-  return answer->at("lines").get<std::vector<std::string>>();
+nlohmann::json LabControl::start_gdb_session(int node) {
+  if (gdb_ && gdb_->is_in_use())
+    fail(ErrorKind::input, "gdb is already attached to {} of this lab: quit that gdb first",
+         gdb_->target().name());
+  gdb_.reset();
+  Node& target = lab_.node(node);
+  gdb_ = std::make_unique<GdbSession>(lab_.cluster(), target, stop_);
+  return {{"socket", gdb_->socket().native()},
+          {"kernel_dir", target.kernel().dir.native()},
+          {"kernel", target.kernel().flavour}};
+}
+
+std::vector<std::string> send_lab_request(const fs::path& runtime_dir, const nlohmann::json& request,
+                                          std::optional<std::chrono::seconds> limit) {
+  return reply_of_lab(runtime_dir, request, limit).at("lines").get<std::vector<std::string>>();
+}
+
+GdbAccess request_gdb_access(const fs::path& runtime_dir, int node) {
+  const nlohmann::json reply = reply_of_lab(runtime_dir, {{"gdb", node}}, {});
+  if (!reply.contains("socket"))
+    fail(ErrorKind::input, "an older o2lab started this lab, so gdb cannot attach: start it again");
+  return {reply.value("socket", ""), reply.value("kernel_dir", ""), reply.value("kernel", "")};
 }
 
 }  // namespace o2lab

@@ -43,6 +43,7 @@ nlohmann::json lab_record_to_json(const LabRecord& record) {
           {"repository", record.repository.native()},
           {"events", record.timeline_file.native()},
           {"run_dir", record.run_dir.native()},
+          {"log_dir", record.log_dir.native()},
           {"user_key", record.ssh_user_key_file.native()},
           {"host_public", record.ssh_host_public_key},
           {"nodes", nodes}};
@@ -64,6 +65,7 @@ LabRecord lab_record_from_json(const nlohmann::json& in) {
   record.repository = in.value("repository", "");
   record.timeline_file = in.value("events", "");
   record.run_dir = in.at("run_dir").get<std::string>();
+  record.log_dir = in.value("log_dir", "");
   record.ssh_user_key_file = in.at("user_key").get<std::string>();
   in.at("host_public").get_to(record.ssh_host_public_key);
   for (const auto& node : in.at("nodes"))
@@ -139,7 +141,7 @@ LabRecord find_lab(const std::string& id, const fs::path& repository) {
   for (const LabRecord& lab : labs) {
     if (lab.id == id) return lab;
     const bool here = belongs_to_checkout(lab, repository);
-    if (here && (lab.manual || lab.kept_after_failure)) open.push_back(lab);
+    if (here && lab.is_interactive()) open.push_back(lab);
     all += fmt::format("{} {} ({}{})", all.empty() ? "" : ",", lab.id, lab.activity,
                        here ? "" : " of " + lab.repository.native());
   }
@@ -165,7 +167,7 @@ LabRecord::NodeEntry find_node(const LabRecord& lab, const std::string& name) {
 }
 
 fs::path ssh_config(const LabRecord& lab) {
-  const fs::path dir = lab.ssh_user_key_file.parent_path();
+  const fs::path dir = lab.runtime_dir();
   fs::path config = dir / "ssh_config";
   // In ssh_config(5), quotes protect spaces, and a literal % must be doubled.
   const auto quoted = [](const fs::path& file) {

@@ -34,9 +34,15 @@ struct LabRecord {
   fs::path repository;              ///< checkout of the lab; empty if an older o2lab wrote the record
   fs::path timeline_file;           ///< the file with the lab's timeline
   fs::path run_dir;
+  fs::path log_dir;  ///< the directory with nodeN.console; empty in older records
   fs::path ssh_user_key_file;
   std::string ssh_host_public_key;
   std::vector<NodeEntry> nodes;
+
+  /// Returns the directory with the sockets of the lab.
+  fs::path runtime_dir() const { return ssh_user_key_file.parent_path(); }
+  /// Returns whether the lab is left to the user, and so accepts faults and gdb.
+  bool is_interactive() const { return manual || kept_after_failure; }
 };
 
 /// Returns the lines about the lab's kernel and cluster settings that `o2lab up` and `o2lab status` print.

@@ -119,6 +119,7 @@ void LiveCluster::publish(const CaseSpec& spec, bool kept) {
   record.repository = fs::absolute(lab_.options().repository);
   record.timeline_file = lab_.events_file();
   record.run_dir = lab_.run_dir();
+  record.log_dir = fs::absolute(plan.log_dir);
   record.ssh_user_key_file = lab_.runtime_dir() / "user_key";
   record.ssh_host_public_key = lab_.keys().host_public;
   for (const Node* node : cluster_->nodes()) record.nodes.push_back({node->number(), node->ssh_port()});

@@ -26,7 +26,7 @@ struct FaultOptions {
 std::vector<std::string> send_fault_request_to_lab(const FaultOptions& options, nlohmann::json request) {
   request["program"] = invoked_program_name();
   request["lab"] = options.lab;
-  return send_lab_request(find_lab(options.lab, repository_root()).ssh_user_key_file.parent_path(), request);
+  return send_lab_request(find_lab(options.lab, repository_root()).runtime_dir(), request);
 }
 
 int print_reply(const std::vector<std::string>& lines, const char* text_if_empty) {

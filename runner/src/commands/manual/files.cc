@@ -39,6 +39,7 @@ int run_cp(const FileCopyOptions& options) {
     if (is_node_path(path) &&
         report_if_node_powered_off(lab, find_node(lab, path.substr(0, path.find(':'))).number, options.lab))
       return kExitCodeNoConnection;
+  wait_while_stopped_by_gdb(lab);
   const fs::path scp = find_program("scp");
   if (scp.empty()) fail(ErrorKind::environment, "scp: not found: run `make deps`");
   const std::string config = ssh_config(lab).native();

@@ -6,11 +6,14 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
+#include "base/clock_stop.h"
 #include "base/error.h"
 #include "base/event_log.h"
 #include "base/installed.h"
 #include "base/parallel.h"
+#include "base/process.h"
 #include "base/strings.h"
+#include "base/wait.h"
 #include "console/kernel_report.h"
 #include "ssh/ssh_connection.h"
 #include "worker/manual_faults.h"
@@ -59,7 +62,27 @@ void apply_event(const Event& event, NodeState& state) {
 }  // namespace
 
 const char* name_of(NodeState::Status status) {
-  return status == NodeState::Status::on ? "on" : status == NodeState::Status::off ? "off" : "silent";
+  switch (status) {
+    case NodeState::Status::on:
+      return "on";
+    case NodeState::Status::off:
+      return "off";
+    case NodeState::Status::unresponsive:
+      return "silent";
+    case NodeState::Status::stopped:
+      return "stopped";
+  }
+  return "";
+}
+
+std::vector<NodeMount> parse_cluster_mounts(const std::string& text) {
+  std::vector<NodeMount> out;
+  for (const std::string& line : split_lines(text)) {
+    const std::vector<std::string> fields = split_words(line);
+    if (fields.size() >= 4 && (fields[2] == "ocfs2" || fields[2] == "gfs2"))
+      out.push_back({fields[0], fields[1], fields[2], split_at(fields[3], ',').front() == "ro"});
+  }
+  return out;
 }
 
 std::map<int, NodeState> node_states_from_events(const fs::path& events) {
@@ -87,14 +110,21 @@ std::map<int, NodeState> node_states_from_events(const fs::path& events) {
 std::map<int, NodeState> node_states(const LabRecord& lab) {
   std::map<int, NodeState> out = node_states_from_events(lab.timeline_file);
   for (const auto& node : lab.nodes) out[node.number];
-  if (!lab.manual && !lab.kept_after_failure) return out;
+  if (!lab.is_interactive()) return out;
   run_in_parallel(lab.nodes.size(), [&](size_t index) {
     NodeState& state = out.at(lab.nodes[index].number);
     if (state.status != NodeState::Status::on) return;
+    if (lab_clock_is_stopped(lab.runtime_dir())) {
+      state.status = NodeState::Status::stopped;
+      return;
+    }
     const StopFd never;
     const Deadline deadline = Deadline::in(kSshProbeTimeout);
     try {
-      SshConnection::connect(ssh_target(lab, lab.nodes[index]), deadline, never)->run("true", deadline);
+      state.mounts =
+          parse_cluster_mounts(SshConnection::connect(ssh_target(lab, lab.nodes[index]), deadline, never)
+                                   ->run("cat /proc/mounts", deadline)
+                                   .out);
     } catch (const Error& error) {
       state.status = NodeState::Status::unresponsive;
       state.status_reason = error.kind() == ErrorKind::timeout
@@ -106,7 +136,7 @@ std::map<int, NodeState> node_states(const LabRecord& lab) {
 }
 
 std::string power_on_command(const LabRecord& lab, int node, const std::string& lab_option) {
-  if (!lab.manual && !lab.kept_after_failure) return "";
+  if (!lab.is_interactive()) return "";
   return UserInvocation{invoked_program_name(), lab_option}.command(
       fmt::format("fault power-on node{}", node));
 }
@@ -128,6 +158,24 @@ bool report_if_node_powered_off(const LabRecord& lab, int node, const std::strin
   const auto found = off.find(node);
   if (found != off.end()) fmt::print(stderr, "o2lab: {}\n", found->second);
   return found != off.end();
+}
+
+bool wait_while_stopped_by_gdb(const LabRecord& lab, std::optional<Duration> limit) {
+  if (!lab_clock_is_stopped(lab.runtime_dir())) return true;
+  fmt::print(stderr, "o2lab: gdb has stopped the lab: waiting until it continues\n");
+  const Deadline deadline = Deadline::in(limit.value_or(24h * 365));
+  try {
+    WaitHub().wait(
+        "gdb to continue", deadline,
+        [&] {
+          return PredicateResult{
+              !lab_clock_is_stopped(lab.runtime_dir()) || !process_is_running(lab.pid, lab.start_time), ""};
+        },
+        kStoppedClockPollInterval);
+  } catch (const Error&) {
+    return false;
+  }
+  return true;
 }
 
 std::vector<std::string> kernel_report_lines(const std::map<int, NodeState>& states) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -11,14 +12,23 @@
 
 namespace o2lab {
 
+struct NodeMount {
+  std::string device, directory, type;
+  bool read_only = false;
+};
+/// Returns the OCFS2 and GFS2 mounts in the text of /proc/mounts.
+std::vector<NodeMount> parse_cluster_mounts(const std::string& text);
+
 /// State of a node of a running lab.
 struct NodeState {
-  /// An `unresponsive` node is powered on, but does not answer SSH.
-  enum class Status { on, off, unresponsive };
+  /// An `unresponsive` node is powered on, but does not answer SSH. A `stopped` node waits for gdb.
+  enum class Status { on, off, unresponsive, stopped };
   Status status = Status::on;
   std::string status_reason;                      ///< why the node is off or unresponsive
   std::vector<std::string> kernel_report_titles;  ///< titles of the node's kernel reports (oops, WARN, …)
   std::string death_cause = {};                   ///< cause of the node's death in one word; empty if unknown
+  /// the mounted cluster file systems; unknown unless the node has answered SSH
+  std::optional<std::vector<NodeMount>> mounts = {};
 };
 const char* name_of(NodeState::Status status);
 
@@ -38,6 +48,10 @@ std::string power_on_command(const LabRecord& lab, int node, const std::string& 
 std::map<int, std::string> powered_off_node_messages(const LabRecord& lab, const std::string& lab_option);
 /// If the node is powered off, prints the cause and the restart command on stderr and returns true.
 bool report_if_node_powered_off(const LabRecord& lab, int node, const std::string& lab_option);
+
+/// If gdb has stopped the lab, prints that and waits until the lab runs again or ends. Returns false if
+/// `limit` passes first.
+bool wait_while_stopped_by_gdb(const LabRecord& lab, std::optional<Duration> limit = {});
 
 /// Returns one line with the title of each kernel report (oops, WARN, …), for at most five reports per node.
 std::vector<std::string> kernel_report_lines(const std::map<int, NodeState>& states);

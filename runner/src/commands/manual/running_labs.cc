@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// `o2lab status`, `shell`, `exec` and `down` operate on labs that are already running.
+// `o2lab shell`, `exec` and `down` operate on labs that are already running.
 #include <fmt/format.h>
 #include <signal.h>
 #include <termios.h>
@@ -8,9 +8,7 @@
 #include "base/error.h"
 #include "base/every_second.h"
 #include "base/process.h"
-#include "base/shell_words.h"
 #include "base/signals.h"
-#include "base/valid_text.h"
 #include "base/wait.h"
 #include "cli/command.h"
 #include "commands/manual/lab_state.h"
@@ -25,7 +23,6 @@ struct RunningLabOptions : ExecOptions {
   std::string node;
   std::string lab;
   fs::path exit_codes;
-  bool json = false;
 };
 
 /// Waits until this process is in the terminal's foreground. Call this before starting ssh. In the
@@ -40,71 +37,13 @@ void wait_until_in_foreground() {
   ::tcdrain(STDIN_FILENO);  // raises SIGTTOU until this process is in the foreground
 }
 
-std::string ssh_login_command(const LabRecord& lab, int node) {
-  return shell_line({"ssh", "-F", ssh_config(lab).native(), fmt::format("node{}", node)});
-}
-
-/// Returns the command to log in to the node, or why that is not possible.
-std::string node_status_text(const LabRecord& lab, int node, const NodeState& state) {
-  switch (state.status) {
-    case NodeState::Status::on:
-      return ssh_login_command(lab, node);
-    case NodeState::Status::off:
-      return "off: " + state.status_reason;
-    case NodeState::Status::unresponsive:
-      return "does not answer SSH: " + state.status_reason;
-  }
-  return {};
-}
-
 }  // namespace
-
-static int run_status(const RunningLabOptions& options) {
-  nlohmann::ordered_json out = nlohmann::ordered_json::array();
-  std::string text;
-  const std::vector<LabRecord> labs = running_labs();
-  for (const LabRecord& lab :
-       options.lab.empty() ? labs : std::vector{find_lab(options.lab, repository_root())}) {
-    const std::string lab_option =
-        labs.size() > 1 || !belongs_to_checkout(lab, repository_root()) ? lab.id : "";
-    const std::map<int, NodeState> states = node_states(lab);
-    nlohmann::ordered_json nodes = nlohmann::ordered_json::array();
-    text += fmt::format("{}  {}  since {}  pid {}\n  {}\n", lab.id, lab.activity, lab.started_wall_time,
-                        lab.pid, lab.run_dir.native());
-    text += describe_lab_setup(lab);
-    if (!belongs_to_checkout(lab, repository_root()))
-      text += fmt::format("  started from the checkout {}\n", lab.repository.native());
-    for (const auto& node : lab.nodes) {
-      const NodeState& state = states.at(node.number);
-      nodes.push_back({{"name", fmt::format("node{}", node.number)},
-                       {"ssh_port", node.ssh_port},
-                       {"ssh", ssh_login_command(lab, node.number)},
-                       {"state", name_of(state.status)},
-                       {"why", state.status_reason},
-                       {"reports", state.kernel_report_titles}});
-      text += fmt::format("  node{}  {}\n", node.number, node_status_text(lab, node.number, state));
-      const std::string restart_command = power_on_command(lab, node.number, lab_option);
-      if (state.status == NodeState::Status::off && !restart_command.empty())
-        text += fmt::format("         to restart: {}\n", restart_command);
-    }
-    for (const std::string& line : kernel_report_lines(states)) text += fmt::format("  {}\n", line);
-    out.push_back({{"id", lab.id},
-                   {"what", lab.activity},
-                   {"kernel", lab.kernel},
-                   {"cluster", lab.cluster_description},
-                   {"started", lab.started_wall_time},
-                   {"run_dir", lab.run_dir.native()},
-                   {"nodes", nodes}});
-  }
-  if (text.empty()) text = "no lab runs\n";
-  fmt::print("{}", options.json ? json_text(out, 2) + "\n" : text);
-  return 0;
-}
 
 static int run_shell(const RunningLabOptions& options) {
   const LabRecord lab = find_lab_to_inspect(options.lab, repository_root());
   const auto node = find_node(lab, options.node);
   if (report_if_node_powered_off(lab, node.number, options.lab)) return kExitCodeNoConnection;
+  wait_while_stopped_by_gdb(lab);
   const fs::path ssh = find_program("ssh");
   if (ssh.empty()) fail(ErrorKind::environment, "ssh: not found: run `make deps`");
   const fs::path config = ssh_config(lab);
@@ -117,6 +56,7 @@ static int run_shell(const RunningLabOptions& options) {
 
 static int run_exec(const RunningLabOptions& options) {
   const LabRecord lab = find_lab_to_inspect(options.lab, repository_root());
+  if (!wait_while_stopped_by_gdb(lab, options.timeout)) return kExitCodeTimedOut;
   NodeCommand request;
   request.command = join_remote_command(options.command);
   request.limit = options.timeout;
@@ -127,7 +67,7 @@ static int run_exec(const RunningLabOptions& options) {
   // The check for powered-off nodes reads the whole event log. It is skipped while a script case is running,
   // because the script calls `o2lab exec` many times while the log grows.
   std::map<int, std::string> off;
-  if (lab.manual || lab.kept_after_failure) off = powered_off_node_messages(lab, options.lab);
+  if (lab.is_interactive()) off = powered_off_node_messages(lab, options.lab);
   std::map<int, int> codes;
   for (const auto& node : options.node == "all" ? lab.nodes : std::vector{find_node(lab, options.node)}) {
     if (off.count(node.number) == 0) {
@@ -151,7 +91,7 @@ static int run_exec(const RunningLabOptions& options) {
   int highest = 0;
   std::string lines;
   for (const auto& [node, code] : codes) {
-    if (code == kExitCodeNoConnection && off.count(node) == 0 && (lab.manual || lab.kept_after_failure))
+    if (code == kExitCodeNoConnection && off.count(node) == 0 && lab.is_interactive())
       report_if_node_powered_off(lab, node, options.lab);
     highest = std::max(highest, code);
     lines += fmt::format("node{} {}\n", node, code);
@@ -206,14 +146,6 @@ CMD; 124 if --timeout expired.
   o2lab exec all --timeout 60 -- sh /root/test.sh)");
   if (!args.parse()) return 0;
   return run_exec(options);
-}
-
-int status_command(Args& args) {
-  RunningLabOptions options;
-  args.add_flag("--json", options.json, "Print JSON");
-  args.add("--lab", options.lab, "Show only the lab with this ID");
-  if (!args.parse()) return 0;
-  return run_status(options);
 }
 
 int down_command(Args& args) {
