@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Decides which items of a configuration run, and in which order. An item is a case, a bug, a planted defect, an external suite,
-# or a page of the manual with examples.
+# a test of a tool, or a page of the manual with examples.
 
 declare -A listed_items=()
 declare -A is_attempted=() # the keys are "CONFIGURATION ITEM"; an item is attempted once per call of the script

@@ -126,6 +126,14 @@ run_one_planted_defect() {
 
 run_planted() { run_each_item run_one_planted_defect; }
 
+list_tools() { echo 'item debugging'; }
+
+run_one_tool_test() {
+  if command -v gdb >/dev/null; then run_script "$root/runner/tests/debug_test.sh" "$kernel"; else skip_reason='needs gdb'; fi
+}
+
+run_tools() { run_each_item run_one_tool_test; }
+
 list_suites() { printf 'item %s\n' pjdfstest ocfs2-test xfstests; }
 
 # The commands are those of lab/docs/external-suites.md.

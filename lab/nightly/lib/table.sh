@@ -24,7 +24,7 @@ add_table_row() { # PLACE LINE
   read -r kind <<<"$kind"
   [[ $name =~ ^[A-Za-z0-9][A-Za-z0-9.@_-]*$ ]] || die 2 "$1: \"$name\": a name consists of letters, digits and .@_-"
   [[ -z ${kind_of[$name]:-} ]] || die 2 "$1: $name: an earlier row has this name"
-  declare -F "list_$kind" "run_$kind" >/dev/null || die 2 "$1: \"$kind\": no such kind: use cases, bugs, planted, suites or manual"
+  declare -F "list_$kind" "run_$kind" >/dev/null || die 2 "$1: \"$kind\": no such kind: use cases, bugs, planted, tools, suites or manual"
   [[ $builds =~ ^[[:space:]]*([^[:space:]:]+)([[:space:]]|$) ]] || die 2 "$1: the column builds must start with a kernel"
   read -ra words <<<"$variables"
   for word in "${words[@]}"; do
