@@ -10,6 +10,7 @@ install(CODE [[
 install(DIRECTORY ${CHECKOUT}/kernel-config ${CHECKOUT}/images ${CHECKOUT}/cases DESTINATION share/o2lab USE_SOURCE_PERMISSIONS
         PATTERN ".shellcheckrc" EXCLUDE)
 install(FILES ${CHECKOUT}/README.md DESTINATION share/o2lab)
+install(DIRECTORY ${CHECKOUT}/LICENSES DESTINATION share/o2lab)
 install(DIRECTORY ${CHECKOUT}/lab DESTINATION share/o2lab FILES_MATCHING PATTERN "*.toml" PATTERN "*.bash" PATTERN "*.md" PATTERN "*.svg"
         PATTERN nightly EXCLUDE PATTERN container EXCLUDE)
 install(DIRECTORY src ${FORWARDERS} DESTINATION share/o2lab/runner FILES_MATCHING PATTERN "*.h" PATTERN "*_for_test.h" EXCLUDE

@@ -34,6 +34,7 @@ check_output 'list: the cases of the package' 0 '^Heartbeat\.'
 check 'the accepted costs are installed' test -s "$files/cases/cost/accepted.toml"
 check 'the manual page has the defaults of the installed program' grep -q 'resources for\. Default: auto' "$files/../man/man1/o2lab.1"
 check 'the bash completion is installed' grep -q '^complete .* o2lab$' "$files/../bash-completion/completions/o2lab"
+check 'the licence texts that the README links to are installed' diff -r "$repository/LICENSES" "$files/LICENSES"
 in_dir "$tmp/empty" run --help
 check_output 'results default to the state directory if there is no cases/' 0 "$tmp/state/o2lab/results"
 check 'an empty directory stays empty' test -z "$(ls -A "$tmp/empty")"
