@@ -181,6 +181,7 @@ refused 'fuzz: a bad time' 2 'invalid duration' fuzz --time soon
 refused 'fuzz: an unknown file system' 2 'not a supported file system' fuzz --fs ext4
 refused 'fuzz: nothing to resume' 2 'there is no fuzz.json' fuzz --resume "$tmp"
 refused 'bisect: several cases' 2 'more than one case' bisect 'Storage.*'
+refused 'bisect: --cases' 2 'more than one case' bisect --cases 'Storage.*'
 refused 'bisect: --good after --bad' 2 '--good must be earlier in the series than --bad' bisect --good 01 --bad none "$any"
 refused 'bisect: unknown --good' 2 'nope: neither a part nor a patch' bisect --good nope "$any"
 refused 'bisect: nothing to resume' 2 'needs the run directory of a bisection' bisect --resume "$tmp"
@@ -280,6 +281,10 @@ topology 'not TOML' 'not TOML' 's/^nodes = .*/nodes = = 2/'
 refused 'topology: unknown name' 2 '"nope": .*use one of .*three-node' run --topology nope
 refused 'up: unknown mode' 2 '--mode: global not in {disk,user}' up --mode global
 refused 'up: unknown topology' 2 '"nope": .*use one of .*three-node' up nope
+refused 'up: --topology' 2 '"nope": .*use one of .*three-node' up --topology nope
+refused 'up: a command without a topology' 2 'topology three-node has only 3' up --nodes 4 -- uname -r
+for command in run plan; do refused "$command: --cases" 2 'no case matches Nope' "$command" --cases Nope "$any"; done
+refused 'list: --cases' 2 'no case matches Nope' list --cases Nope
 refused 'topology: no such file' 2 '/none\.toml: no such topology file' run --topology "$tmp/none.toml"
 
 for command in 'shell node1' 'exec node1 -- true' 'down'; do

@@ -10,6 +10,7 @@ export O2LAB_ROOT=$repository LC_ALL=C.UTF-8
 unset COLUMNS GTEST_TOTAL_SHARDS GTEST_SHARD_INDEX
 
 version=$(lab --version)
+check 'the command version is the same as --version' test "$(lab version)" = "$version"
 for package in runner/package/o2lab kernel-config/dkms images/agent; do
   check "$package has the version of the program" \
     test "o2lab $(sed -nE '1s/.*\((.*)\).*/\1/p' "$repository/$package/debian/changelog")" = "$version"

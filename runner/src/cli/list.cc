@@ -11,6 +11,7 @@
 #include "caseapi/case_spec.h"
 #include "cli/case_names.h"
 #include "cli/case_table.h"
+#include "cli/cases_option.h"
 #include "cli/command.h"
 #include "cli/last_durations.h"
 #include "cli/selection.h"
@@ -65,6 +66,7 @@ static int run_list(const ListOptions& options) {
 int list_command(Args& args) {
   ListOptions options;
   args.add("PATTERN", options.patterns, "Case names, with the wildcards * and ?. Default: all cases");
+  add_cases_option(args, options.patterns);
   add_stack_options(args, options.stacks, options.file_systems);
   add_storage_option(args, options.storages);
   options.selection = "all";

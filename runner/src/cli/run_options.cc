@@ -5,6 +5,7 @@
 #include "base/installed.h"
 #include "cli/budget.h"
 #include "cli/case_requirements.h"
+#include "cli/cases_option.h"
 #include "cli/command.h"
 #include "cli/plan.h"
 #include "cli/run.h"
@@ -121,6 +122,7 @@ int run_command(Args& args) {
   args.add(
       "PATTERN", options.patterns,
       "Case names, with the wildcards * and ?, e.g. 'Fencing.*'; scripts (NAME.sh); or reproducers (NAME.c, NAME.syz). Default: the cases of --selection");
+  add_cases_option(args, options.patterns);
   add_run_options(args, options.run);
   add_stack_options(args, options.stacks, options.file_systems);
   add_storage_option(args, options.storages);
@@ -147,7 +149,7 @@ int run_command(Args& args) {
           })
           .needs(plan));
   for (const char* other :
-       {"PATTERN", "--kernel", "--topology", "--selection", "--stack", "--fs", "--storage"})
+       {"PATTERN", "--cases", "--kernel", "--topology", "--selection", "--stack", "--fs", "--storage"})
     plan.excludes(args.declared_option(other));
   args.add(
           "--resume", options.resume_dir,

@@ -15,7 +15,8 @@ std::optional<int> print_requested_help(const std::vector<std::string>& words,
   const auto asks_for_help = [](const std::string& word) {
     return word == "help" || word == "--help" || word == "-h";
   };
-  if (!words.empty() && (words.front() == "--version" || words.front() == "-V")) {
+  if (!words.empty() &&
+      (words.front() == "--version" || words.front() == "-V" || words.front() == "version")) {
     fmt::print("o2lab {}\n", kVersion);
     return 0;
   }

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "bugs/bug.h"
+#include "cli/cases_option.h"
 #include "commands/bisect/bisect.h"
 #include "commands/bisect/bisect_step_strategy.h"
 
@@ -22,6 +23,7 @@ std::string pattern_option_error(const std::string& text) {
 
 static void add_bisect_options(Args& args, BisectOptions& options) {
   args.add("CASE", options.patterns, "The case that fails").value_count(1, 1);
+  add_cases_option(args, options.patterns);
   args.add(
       "--series", options.series,
       "Patches to bisect: a series file, a directory with a series file or with *.patch files, or an mbox; default: SERIES, else kernel-config/patches/series");

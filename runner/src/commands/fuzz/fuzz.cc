@@ -77,7 +77,8 @@ int fuzz_command(Args& args) {
       .shows_default();
   add_kernel_option(args, run.flavour);
   args.add("--against", arguments.against,
-           "Also try each finding on this kernel, or on none. Default: the unpatched kernel, FLAVOUR@none");
+           "Also try each finding on this kernel, or on none. Default: the unpatched kernel, FLAVOUR@none")
+      .shows_type("KERNEL");
   add_jobs_option(args, arguments.jobs, "Search in N labs of two nodes each");
   args.add("--seed", run.seed, "Seed of the volumes and programs. Default: derived from the clock");
   args.add("--known", arguments.known_file,
@@ -85,7 +86,8 @@ int fuzz_command(Args& args) {
       .existing_file();
   const Args::Option resume =
       args.add("--resume", arguments.resume_dir,
-               "Continue the run in this directory, in a new run directory. --time sets a new total time");
+               "Continue the run in this directory, in a new run directory. --time sets a new total time")
+          .shows_type("DIR");
   for (const char* other : {"--fs", "--kernel", "--against", "--seed"})
     resume.excludes(args.declared_option(other));
   add_host_options(args, run);

@@ -60,8 +60,9 @@ CaseSpec case_spec_from_options(const UpOptions& options) {
   spec.name = options.run.topology;
   spec.topology = options.run.topology;
   if (options.nodes > topology.nodes)
-    fail(ErrorKind::input, "--nodes {}: topology {} has only {} nodes", options.nodes, topology.name,
-         topology.nodes);
+    fail(ErrorKind::input,
+         "--nodes {}: topology {} has only {} nodes: choose a larger one from lab/docs/topologies.md",
+         options.nodes, topology.name, topology.nodes);
   spec.nodes = options.nodes > 0 ? options.nodes : topology.nodes;
   if (const std::string error = format_error(options.mkfs_options); !error.empty())
     fail(ErrorKind::input, "--format \"{}\": {}", options.mkfs_options, error);
@@ -248,8 +249,7 @@ static int start_background_lab(const UpOptions& given) {
     fmt::print("{}", describe_lab_setup(*lab));
   UserInvocation caller{invoked_program_name()};
   for (const LabRecord& other : labs) {
-    if (other.id == id || !belongs_to_checkout(other, options.run.repository) ||
-        !(other.manual || other.kept_after_failure))
+    if (other.id == id || !belongs_to_checkout(other, options.run.repository) || !other.is_interactive())
       continue;
     fmt::print(
         "o2lab: the earlier lab {} ({}, since {}) is still running, so further commands must select a lab with --lab{}\n",
@@ -288,6 +288,8 @@ int up_command(Args& args) {
   UpOptions options;
   args.add("TOPOLOGY", options.run.topology, "Name of a topology in lab/, or a path")
       .shows_default("three-node");
+  args.add("--topology", options.run.topology, "The same as the argument TOPOLOGY")
+      .excludes(args.declared_option("TOPOLOGY"));
   args.add(
       "CMD", options.command,
       "Run this command on node1, then stop the lab and exit with the command's status: o2lab up one-node --ready booted -- uname -r");
@@ -311,7 +313,13 @@ int up_command(Args& args) {
            "Additional mkfs options: '-b 1024 -C 65536 --fs-features=usrquota'");
   add_requirement_options(args, options.requirements);
   add_exec_options(args, options);
+  // The parser would take the first word after -- for the topology, if that is omitted.
+  std::vector<std::string>& words = args.arguments();
+  const auto dashes = std::ranges::find(words, "--");
+  const std::vector<std::string> command(dashes == words.end() ? dashes : dashes + 1, words.end());
+  words.erase(dashes, words.end());
   if (!args.parse()) return 0;
+  options.command.insert(options.command.end(), command.begin(), command.end());
   normalize_run_options(options.run, args.command_line());
   if (options.command.empty()) return start_background_lab(options);
   return run_supervised([&](const StopFd& stop) { return run_command_in_temporary_lab(options, stop); });

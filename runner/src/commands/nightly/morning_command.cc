@@ -120,7 +120,8 @@ int morning_command(Args& args) {
       args.add(
               "--night", options.runs,
               "Run directories, IDs of stored runs or ID patterns; default: the runs that began in the 24 hours before the newest run ended")
-          .value_count(1, -1);
+          .value_count(1, -1)
+          .shows_type("RUN");
   args.add(
           "--max-age", options.max_age,
           "Report that nothing ran if the newest run ended more than this many hours ago; raise it if runs are not daily")
@@ -132,7 +133,8 @@ int morning_command(Args& args) {
       .in_range(1, 1000)
       .shows_default();
   add_history_dir_option(args, options.results);
-  args.add("--out", options.page, "HTML file to write; default: morning.html in the results directory");
+  args.add("--out", options.page, "HTML file to write; default: morning.html in the results directory")
+      .shows_type("FILE");
   const Args::Option mail = args.add_flag("--mail", options.mail,
                                           "Print only one paragraph of plain text, for cron to send by mail");
   args.add_flag("--json", options.json, "Print JSON").excludes(mail);

@@ -12,6 +12,7 @@
 #include "base/valid_text.h"
 #include "caseapi/case_spec.h"
 #include "cli/case_names.h"
+#include "cli/cases_option.h"
 #include "cli/command.h"
 #include "cli/plan.h"
 #include "cli/selection.h"
@@ -167,6 +168,7 @@ int plan_command(Args& args) {
   PlanOptions options;
   args.add("PATTERN", options.patterns,
            "Case names, with the wildcards * and ?; default: all cases that each --leg option selects");
+  add_cases_option(args, options.patterns);
   args.add(
           "--leg", options.legs,
           "KERNEL:SELECTION, a kernel flavour and the set of cases to run on it (all, lab-test or nightly); may be repeated; default: stock:all")
@@ -175,7 +177,7 @@ int plan_command(Args& args) {
       .in_range(1, 1000)
       .shows_default();
   args.add("--seed", options.run.seed, "Seed for all runs of the plan; default: derived from the clock");
-  args.add("--out", options.out, "File to write; default: standard output");
+  args.add("--out", options.out, "File to write; default: standard output").shows_type("FILE");
   args.add(
           "--check", options.plan,
           "Check an existing plan instead of creating one: exit 0 if it is still valid, or 1 if the kernels, the image or the cases have changed, so that its nightly run cannot continue")

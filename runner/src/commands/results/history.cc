@@ -11,6 +11,7 @@
 #include "base/error.h"
 #include "base/installed.h"
 #include "base/valid_text.h"
+#include "cli/cases_option.h"
 #include "cli/command.h"
 #include "report/json.h"
 #include "report/stored_runs.h"
@@ -177,10 +178,12 @@ int history_command(Args& args) {
   HistoryOptions options;
   args.add("CASE", options.patterns,
            "Case names, with the wildcards * and ?; default: print a one-line summary of every case");
+  add_cases_option(args, options.patterns);
   args.add(
           "--import", options.runs,
           "Import these run directories first; new runs are stored automatically, and no run is stored twice")
-      .value_count(1, -1);
+      .value_count(1, -1)
+      .shows_type("RUN");
   add_history_dir_option(args, options.results);
   args.add_flag("--json", options.json, "Print JSON");
   if (!args.parse()) return 0;

@@ -8,6 +8,7 @@
 
 #include "base/error.h"
 #include "cli/case_requirements.h"
+#include "cli/cases_option.h"
 #include "cli/gtest_flags.h"
 #include "cli/prepare_run.h"
 #include "commands/series/series_strategy.h"
@@ -84,6 +85,7 @@ static int run_series(SeriesOptions options, const StopFd& stop) {
 static void add_series_options(Args& args, SeriesOptions& options) {
   args.add("PATTERN", options.patterns,
            "Case names, with the wildcards * and ?, such as 'Locking.*'; default: the cases of --selection");
+  add_cases_option(args, options.patterns);
   args.add("--selection", options.selection,
            "Cases to run without a PATTERN: lab-test (those of `make lab-test`) or all")
       .one_of({"lab-test", "all"})
@@ -92,7 +94,8 @@ static void add_series_options(Args& args, SeriesOptions& options) {
            "Series file, or a directory that has one; default: SERIES, else kernel-config/patches/series");
   args.add("--at", options.selected_parts,
            "Run only the prefixes that end with these parts (\"none\": no part); may be repeated")
-      .repeatable();
+      .repeatable()
+      .shows_type("PART");
   args.add_flag(
       "--edges", options.only_boundary_cells,
       "Run each case only around the part that should fix it and with the whole series; quick, and enough while you work on one patch");
