@@ -13,7 +13,12 @@ LAB_CASE(
   const FuzzMix mix{
       .excluded = {Op::aio_write, Op::held_write, Op::disturb, Op::power_cut, Op::kill, Op::fill},
       .concurrency = false};
-  fuzz_in_case(lab, {.seed = 1, .volumes = 6}, {.mix = mix, .programs_per_volume = 8});
+  const FuzzCounters counters =
+      fuzz_in_case(lab, {.seed = 1, .volumes = 6}, {.mix = mix, .programs_per_volume = 12});
+  // The model lets a file system refuse these calls, so it would not notice if they never worked.
+  for (const char* name :
+       {"copy-range", "clone", "clone-range", "dedupe", "reflink", "defragment", "move-extents"})
+    EXPECT_TRUE(counters.successes.contains(name)) << name << " has never succeeded";
 }
 
 LAB_CASE(

@@ -5,7 +5,7 @@
 
 namespace o2lab {
 
-void fuzz_in_case(Lab& lab, const FuzzCaseLimits& limits, FuzzSearchOptions options) {
+FuzzCounters fuzz_in_case(Lab& lab, const FuzzCaseLimits& limits, FuzzSearchOptions options) {
   FuzzJob job{.file_system = lab.spec().file_system,
               .seed = limits.seed,
               .end_volume = limits.volumes,
@@ -29,6 +29,7 @@ void fuzz_in_case(Lab& lab, const FuzzCaseLimits& limits, FuzzSearchOptions opti
                                   job.counters.programs));
   lab.record().add_metric("fuzz_programs", static_cast<double>(job.counters.programs));
   lab.record().add_metric("fuzz_calls", static_cast<double>(job.counters.calls));
+  return job.counters;
 }
 
 }  // namespace o2lab

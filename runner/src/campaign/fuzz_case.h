@@ -16,6 +16,6 @@ struct FuzzCaseLimits {
 /// Searches on the case's nodes. Each finding that is not in cases/fuzz-known.toml fails the case and gets a
 /// bug folder in findings/ of the case's directory. A finding that takes a node down ends the search
 /// unshrunk. The case needs the cluster of ForFuzzing().
-void fuzz_in_case(Lab& lab, const FuzzCaseLimits& limits, FuzzSearchOptions options = {});
+FuzzCounters fuzz_in_case(Lab& lab, const FuzzCaseLimits& limits, FuzzSearchOptions options = {});
 
 }  // namespace o2lab

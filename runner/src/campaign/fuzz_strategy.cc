@@ -119,8 +119,10 @@ std::optional<Trial> FuzzStrategy::next_trial(const Trial*) {
     if (std::optional<Trial> trial = next_replay(task)) return trial;
   update_elapsed_time();
   const double seconds = std::clamp(state_.settings.seconds - state_.elapsed_seconds, 0.0, kFuzzJobSeconds);
-  if (seconds == 0 && state_.suspects.empty()) return std::nullopt;
-  return start_trial({Task::search}, {{"job", state_.next_job(options_.known, seconds)}});
+  if (has_found_enough() || (seconds == 0 && state_.suspects.empty())) return std::nullopt;
+  FuzzJob job = state_.next_job(options_.known, seconds);
+  job.ends_at_finding = options_.ends_at_finding;
+  return start_trial({Task::search}, {{"job", job}});
 }
 
 void FuzzStrategy::on_result(const Trial& trial, CaseResult& result) {
@@ -191,6 +193,13 @@ std::string FuzzStrategy::summary() const {
       counters.programs, counters.volumes, state_.elapsed_seconds,
       static_cast<double>(counters.calls) / std::max(1.0, state_.elapsed_seconds),
       100 * counters.shrink_seconds / std::max(1.0, counters.shrink_seconds + counters.search_seconds));
+  const auto count_of = [&](Op kind) {
+    const auto found = counters.successes.find(info_of(kind).name);
+    return found == counters.successes.end() ? 0 : found->second;
+  };
+  out += fmt::format("faults    {} kills, {} power cuts, {} held writes, {} programs with a disturber\n",
+                     count_of(Op::kill), count_of(Op::power_cut), count_of(Op::held_write),
+                     count_of(Op::disturb));
   std::vector<std::string> known;
   for (const auto& [bug, count] : counters.hits)
     if (std::ranges::count(options_.known, bug, &KnownFuzzBug::bug) > 0)

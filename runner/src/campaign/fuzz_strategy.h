@@ -19,6 +19,7 @@ class FuzzStrategy : public Strategy {
     std::string reference_label;  ///< the name of FuzzSettings::reference for users
 
     std::FILE* out = stdout;
+    bool ends_at_finding = false;
   };
 
   /// Registers the cases that the workers run, so create the strategy before the workers.
@@ -48,11 +49,13 @@ class FuzzStrategy : public Strategy {
   void update_elapsed_time();
   void show_status();
   std::string summary() const;
+  bool has_found_enough() const { return options_.ends_at_finding && state_.bugs.size() > resumed_bugs_; }
 
   const RunOptions& run_;
   FuzzState state_;
   const Options options_;
   const std::string case_suffix_;
+  const size_t resumed_bugs_ = state_.bugs.size();
   fs::path run_dir_;
   std::map<unsigned, Running> running_;  ///< by Trial::repetition
   unsigned trial_count_ = 0;

@@ -22,6 +22,7 @@ struct FuzzCallResult {
   int error = 0;
   int64_t started_ns = 0;  ///< the node's wall clock before the call
   std::vector<int64_t> values = {};
+  bool was_held = false;  ///< the disk path has caught the request of a held-write
 };
 
 /// Returns the calls of one part of a program, which runs in directory number `directory`. Files are opened

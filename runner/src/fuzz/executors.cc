@@ -119,6 +119,7 @@ void FuzzExecutors::run(std::span<const FuzzCall> batch, std::vector<FuzzCallRes
     throw;
   }
   take_results(batch, results);
+  if (kind == Op::held_write) results.back().was_held = held_write_.has_value();
 }
 
 FuzzCallResult FuzzExecutors::run_one(const FuzzCall& call) {

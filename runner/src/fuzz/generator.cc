@@ -1,6 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// No expression here draws twice, except in a braced list or across ?: and &&, because the order of
-// evaluation would depend on the compiler.
 #include "fuzz/generator.h"
 
 #include <algorithm>
@@ -12,125 +10,55 @@ namespace {
 
 using namespace op_trait;
 
-constexpr int64_t kMaxRandomOffset = 3 << 20;
-
-bool volume_supports(const FuzzVolume& volume, const FuzzOperationInfo& info) {
-  if ((info.traits & kShares) != 0) return volume.is_ocfs2() && !volume.has("norefcount");
-  switch (info.kind) {
-    case Op::defragment:
-    case Op::move_extents:
-      return volume.is_ocfs2();
-    case Op::fill:  // without unwritten extents, filling the volume means writing all of it
-      return volume.is_ocfs2() && !volume.has("nounwritten");
-    case Op::journal_data:
-    case Op::fcntl_lock:  // o2cb has no cluster-wide fcntl locks
-      return !volume.is_ocfs2();
-    default:
-      return true;
-  }
-}
-
 class ProgramGenerator {
  public:
   ProgramGenerator(FuzzRandom& random, const FuzzVolume& volume, const FuzzMix& mix)
-      : random_(random), volume_(volume), mix_(mix), cluster_(volume.cluster) {}
+      : random_(random),
+        volume_(volume),
+        mix_(mix),
+        cluster_(volume.cluster),
+        style_(draw_program_style(random, volume, mix)),
+        next_byte_(random.below(250)) {}
 
   std::vector<FuzzOperation> generate() {
-    draw_style();
-    if (volume_.nodes > 1 && switch_percent_ == 0 && allows(Op::disturb))
+    if (volume_.nodes > 1 && style_.switch_percent == 0 && allows(Op::disturb))
       out_.push_back({.node = 2, .kind = Op::disturb});
-    while (std::ssize(out_) < length_) {
+    while (std::ssize(out_) < style_.length) {
       const bool follows_concurrent = !out_.empty() && out_.back().concurrent;
-      if (follows_concurrent || random_.percent(switch_percent_)) node_ = other_node();
+      if (follows_concurrent || random_.percent(style_.switch_percent)) node_ = other_node();
       FuzzOperation operation =
           follows_concurrent && random_.one_in(2) ? counterpart_of(out_.back()) : draw();
-      operation.concurrent = !follows_concurrent && random_.percent(concurrent_percent_);
+      operation.concurrent = !follows_concurrent && random_.percent(style_.concurrent_percent);
       if (!operation_error(operation).empty()) continue;
       add(operation);
       if (operation.concurrent) continue;
-      if (operation.has(kNamesFile) && !operation.has(kReads) && random_.percent(observe_percent_))
+      if (operation.has(kNamesFile) && !operation.has(kReads) && random_.percent(style_.observe_percent))
         observe(operation);
-      if (crash_ && std::ssize(out_) > 1 && random_.one_in(3)) add_crash(operation);
+      if (style_.crash && std::ssize(out_) > 1 && random_.one_in(3)) add_crash(operation);
     }
-    if (crash_ && crashes_ == 0) add_crash(out_.back());
+    if (style_.crash && crashes_ == 0) add_crash(out_.back());
+    if (!style_.crash) maybe_reload_inodes();
     // fsck.ocfs2 aborts on a file that shares clusters with itself, and would then check nothing else.
     if (shares_within_file_ || random_.one_in(6)) out_.push_back({.kind = Op::remove_all});
     return std::move(out_);
   }
 
  private:
-  bool allows(Op kind) const {
-    return !mix_.excluded.contains(kind) && volume_supports(volume_, info_of(kind));
-  }
-
-  void enable(Op first, Op last) {
-    for (const FuzzOperationInfo& info : fuzz_operations())
-      if (info.kind >= first && info.kind <= last && allows(info.kind))
-        bag_.insert(bag_.end(), static_cast<size_t>(info.weight), info.kind);
-  }
-
-  void draw_operation_set() {
-    const int64_t percent = random_.pick({12, 20, 35, 60});
-    for (const FuzzOperationInfo& info : fuzz_operations()) {
-      const Op kind = info.kind;
-      if (kind >= Op::save_handle && kind <= Op::list) continue;
-      const bool is_slow = kind == Op::remount || kind == Op::drop_caches || kind == Op::fill;
-      if (random_.percent(kind == Op::write       ? 75
-                          : is_slow               ? percent / 6
-                          : kind == Op::immutable ? percent / 3
-                                                  : percent))
-        enable(kind, kind);
-    }
-    // These operations only make sense together.
-    if (random_.one_in(14)) enable(Op::unlink, Op::open_handle);
-    if (random_.one_in(14)) enable(Op::symlink, Op::readlink);
-    if (random_.one_in(14)) enable(Op::mkdir, Op::rename_dir);
-    if (random_.one_in(14)) enable(Op::add_entry, Op::list);
-    if (random_.one_in(14)) enable(Op::chmod, Op::access);
-    if (bag_.empty()) bag_ = {Op::write, Op::truncate};
-  }
-
-  void draw_style() {
-    draw_operation_set();
-    const int64_t block = volume_.block;
-    span_ = std::min(kMaxRandomOffset,
-                     random_.pick({block, 2 * block, 3 * cluster_, 3 * cluster_, 4 * cluster_, 8 * cluster_,
-                                   8 * cluster_, 16 * cluster_, random_.one_in(5) ? 5 << 19 : 5 * cluster_}));
-    files_ = random_.pick({1, 2, 2, 2, 3, 4});
-    length_ = random_.pick({8, 16, 24, 40});
-    bulk_percent_ = random_.pick({0, 0, 0, 0, 10});
-    max_xattr_length_ = random_.pick({20, 90, 90, 300, 5000, 65536});
-    xattr_names_ = random_.pick({2, 8, 60});
-    entry_class_ = 1000 * random_.below(4);
-    has_few_bytes_ = random_.one_in(4);
-    next_byte_ = random_.below(250);
-    if (volume_.nodes > 1) {
-      switch_percent_ = random_.pick({0, 10, 25, 40, 40, 40});
-      observe_percent_ = switch_percent_ == 0 ? 0 : random_.pick({0, 0, 15, 50});
-    }
-    concurrent_percent_ = mix_.concurrency && switch_percent_ > 0 ? random_.pick({0, 0, 30}) : 0;
-    if (volume_.nodes == 1 && volume_.has_barriers() && allows(Op::power_cut) &&
-        random_.one_in(volume_.is_ocfs2() ? 4 : 16))
-      crash_ = Op::power_cut;
-    else if (volume_.nodes > 1 && allows(Op::kill) && random_.one_in(40))
-      crash_ = Op::kill;
-    if (crash_) length_ = random_.pick({4, 8, 12});
-  }
+  bool allows(Op kind) const { return mix_.allows(kind, volume_); }
 
   int other_node() {
     return static_cast<int>((node_ + random_.below(volume_.nodes - 1)) % volume_.nodes + 1);
   }
 
   int64_t draw_byte() {
-    // Few different bytes make equal ranges, which dedupe needs.
-    const int64_t byte = has_few_bytes_ ? 1 + random_.below(2) : 1 + next_byte_++ % 250;
+    const int64_t byte = style_.has_few_bytes ? 1 + random_.below(2) : 1 + next_byte_++ % 250;
     return byte == kStaleByte ? byte + 1 : byte;
   }
 
   /// Prefers offsets near EOF and at or next to the boundaries of sectors, blocks, pages and clusters.
   int64_t draw_offset(int64_t size) {
     if (random_.one_in(10)) return 0;
-    int64_t offset = !random_.one_in(3)  ? random_.below(span_)
+    int64_t offset = !random_.one_in(3)  ? random_.below(style_.span)
                      : random_.one_in(2) ? size + random_.below(2 * cluster_) - cluster_ / 2
                      : random_.one_in(2) ? size
                                          : random_.below(size);
@@ -142,9 +70,9 @@ class ProgramGenerator {
   int64_t draw_length(int64_t offset, int64_t size) {
     if (const int64_t end = draw_offset(size); end > offset && random_.one_in(2)) return end - offset;
     if (random_.one_in(2))
-      return 1 + random_.below(std::min(span_, random_.pick({64, 600, 5000, 3 * cluster_})));
+      return 1 + random_.below(std::min(style_.span, random_.pick({64, 600, 5000, 3 * cluster_})));
     const int64_t unit = random_.pick({kSectorBytes, volume_.block, kPageBytes, cluster_});
-    return std::min(span_, unit * (1 + random_.below(3)));
+    return std::min(style_.span, unit * (1 + random_.below(3)));
   }
 
   void draw_range(FuzzOperation& one) {
@@ -165,7 +93,7 @@ class ProgramGenerator {
       if (source_size > 0) one.length = std::min(one.length, source_size - one.argument);
     }
     const bool is_bulk = one.has(kRange) && !one.has(kReads) && one.kind != Op::held_write &&
-                         cluster_ <= 65536 && random_.percent(bulk_percent_);
+                         cluster_ <= 65536 && random_.percent(style_.bulk_percent);
     if (is_bulk) {
       // Gaps keep the extents from merging, so the extent tree gets deep.
       one.length = std::min(one.length, cluster_);
@@ -180,12 +108,13 @@ class ProgramGenerator {
   }
 
   void draw_xattr(FuzzOperation& one) {
-    one.offset = random_.below(xattr_names_);
+    one.offset = random_.below(style_.xattr_names);
     if (const std::vector<int64_t>& set = xattrs_.at(one.file);
         !set.empty() && random_.percent(one.kind == Op::remove_xattr ? 90 : 30))
       one.offset = set.at(random_.below(std::ssize(set)));
-    if (one.kind == Op::set_xattr) one.length = random_.below(random_.one_in(4) ? 100 : max_xattr_length_);
-    if (xattr_names_ > 8 && one.length < 6000 && random_.one_in(4)) {
+    if (one.kind == Op::set_xattr)
+      one.length = random_.below(random_.one_in(4) ? 100 : style_.max_xattr_length);
+    if (style_.xattr_names > 8 && one.length < 6000 && random_.one_in(4)) {
       one.count = 2 + random_.below(one.length < 300 && random_.one_in(8) ? 200 : 30);
       one.stride = 1;
     }
@@ -197,11 +126,11 @@ class ProgramGenerator {
       case Op::direct_write:
       case Op::append:
       case Op::direct_append:
-        one.argument = one.count < 30 && random_.one_in(crash_ ? 3 : 16) ? 1 + random_.below(2) : 0;
+        one.argument = one.count < 30 && random_.one_in(style_.crash ? 3 : 16) ? 1 + random_.below(2) : 0;
         return;
       case Op::truncate:
         one.offset = draw_offset(size_of(one.file));
-        if (!volume_.has("nosparse") && !crash_ && random_.one_in(60)) one.offset += int64_t{1} << 32;
+        if (!volume_.has("nosparse") && !style_.crash && random_.one_in(30)) one.offset += int64_t{1} << 32;
         return;
       case Op::defragment:
       case Op::move_extents:
@@ -231,9 +160,9 @@ class ProgramGenerator {
         return;
       case Op::add_entry:
       case Op::remove_entry:
-        one.offset = random_.one_in(4) ? 1000 * random_.below(4) : entry_class_;
+        one.offset = random_.one_in(4) ? 1000 * random_.below(4) : style_.first_entry;
         one.offset += random_.below(40);
-        one.count = 1 + random_.below(random_.pick({4, 4, 25, 25, 25, bulk_percent_ > 0 ? 600 : 60}));
+        one.count = 1 + random_.below(random_.pick({4, 4, 25, 25, 25, style_.bulk_percent > 0 ? 600 : 60}));
         one.stride = one.count > 1 ? 1 + random_.below(2) : 0;
         if (one.kind == Op::add_entry && one.count < 30 && random_.one_in(6)) one.argument = 1;
         return;
@@ -260,11 +189,12 @@ class ProgramGenerator {
   }
 
   FuzzOperation draw() {
-    FuzzOperation one{.node = node_, .kind = bag_.at(random_.below(std::ssize(bag_)))};
-    if (one.has(kNamesFile)) one.file = static_cast<int>(random_.below(files_));
+    FuzzOperation one{.node = node_,
+                      .kind = style_.operations.at(random_.below(std::ssize(style_.operations)))};
+    if (one.has(kNamesFile)) one.file = static_cast<int>(random_.below(style_.files));
     if (one.has(kHasSource)) {
-      const bool is_same = one.has(kRange) && random_.one_in(files_ > 1 ? 6 : 2);
-      const int64_t files = std::max<int64_t>(files_, 2);
+      const bool is_same = one.has(kRange) && random_.one_in(style_.files > 1 ? 6 : 2);
+      const int64_t files = std::max<int64_t>(style_.files, 2);
       one.source = is_same ? one.file : static_cast<int>((one.file + 1 + random_.below(files - 1)) % files);
     }
     // Little can go wrong with an empty or missing file.
@@ -306,17 +236,40 @@ class ProgramGenerator {
     out_.push_back(one);
   }
 
+  /// Otherwise the final checks would see only the cached inodes, directories and xattrs.
+  void maybe_reload_inodes() {
+    if (volume_.nodes > 1) {
+      if (allows(Op::remount) && random_.one_in(16)) out_.push_back({.kind = Op::remount, .argument = 1});
+    } else if (allows(Op::drop_caches) && random_.one_in(3)) {
+      for (int file = 0; file < style_.files; ++file) out_.push_back({.kind = Op::close, .file = file});
+      out_.push_back({.kind = Op::drop_caches});
+    }
+  }
+
   /// Most crashes follow a sync, because only then has the file system promised something.
   void add_crash(FuzzOperation last) {
-    if (++crashes_ > (crash_ == Op::kill ? 1 : 3)) return;
-    if (last.has(kUsesDescriptor) && !random_.one_in(3))
+    if (crashes_ == style_.max_crashes || (crashes_ > 0 && last.node != crashed_node_)) return;
+    ++crashes_;
+    crashed_node_ = last.node;
+    if (random_.one_in(4)) {
+      // This commits the journal, and with it the metadata of files whose data is not written yet.
+      const int other = (last.file + 1) % kFuzzFiles;
+      add({.node = last.node,
+           .kind = Op::append,
+           .file = other,
+           .length = 1,
+           .argument = 2,
+           .byte = draw_byte()});
+    } else if (last.has(kUsesDescriptor) && !random_.one_in(3)) {
       out_.push_back({.node = last.node, .kind = Op::fsync, .file = last.file, .argument = random_.below(2)});
-    else if (random_.one_in(2))
+    } else if (random_.one_in(2)) {
       out_.push_back({.node = last.node, .kind = Op::syncfs});
-    if (crash_ == Op::kill)
+    }
+    if (style_.crash == Op::kill)
       out_.push_back({.node = last.node, .kind = Op::kill});
     else
-      out_.push_back({.kind = Op::power_cut, .argument = random_.pick({0, 50, 100, 100})});
+      out_.push_back(
+          {.kind = Op::power_cut, .argument = volume_.has_barriers() ? random_.pick({0, 50, 100, 100}) : 0});
   }
 
   int64_t size_of(int file) const { return std::min(sizes_.at(file).value_or(0), 2 * kMaxRandomOffset); }
@@ -345,64 +298,19 @@ class ProgramGenerator {
   const FuzzVolume& volume_;
   const FuzzMix& mix_;
   const int64_t cluster_;
-
-  std::vector<Op> bag_;  ///< each enabled operation as often as its weight
-  int64_t span_ = 0, files_ = 0, length_ = 0, max_xattr_length_ = 0, xattr_names_ = 0, entry_class_ = 0;
-  int64_t switch_percent_ = 0, observe_percent_ = 0, concurrent_percent_ = 0, bulk_percent_ = 0;
-  bool has_few_bytes_ = false;
-  std::optional<Op> crash_;
+  const FuzzProgramStyle style_;
 
   std::vector<FuzzOperation> out_;
   int node_ = 1;
   int crashes_ = 0;
-  int64_t next_byte_ = 0;
+  int crashed_node_ = 0;  ///< a second recovery of the same slot finds what the first has left in the caches
+  int64_t next_byte_;
   bool shares_within_file_ = false;
   std::array<std::optional<int64_t>, kFuzzFiles> sizes_;
   std::array<std::vector<int64_t>, kFuzzFiles> xattrs_;
 };
 
 }  // namespace
-
-uint64_t FuzzRandom::next() {
-  uint64_t x = state_ += 0x9e3779b97f4a7c15;
-  x = (x ^ x >> 30U) * 0xbf58476d1ce4e5b9;
-  x = (x ^ x >> 27U) * 0x94d049bb133111eb;
-  return x ^ x >> 31U;
-}
-
-FuzzVolume draw_fuzz_volume(FuzzRandom& random, const std::string& file_system) {
-  FuzzVolume out{.file_system = file_system};
-  const auto maybe = [&](std::vector<std::string>& list, int64_t one_in, const char* word) {
-    if (random.one_in(one_in)) list.emplace_back(word);
-  };
-  // A node that has the volume for itself is several times faster, because no lock request crosses the
-  // network.
-  out.nodes = random.percent(30) ? 2 : 1;
-  out.block = random.pick({512, 1024, 1024, 2048, 4096, 4096, 4096});
-  maybe(out.options, 4, "data=writeback");
-  if (!out.is_ocfs2()) {
-    maybe(out.options, 3, "rgrplvb");
-    maybe(out.options, 4, "quota=account");
-    maybe(out.options, 3, "loccookie");
-    return out;
-  }
-  out.cluster = random.pick(
-      {4096, 4096, 4096, 4096, 8192, 8192, 16384, 32768, 65536, 65536, random.one_in(2) ? 1 << 20 : 1 << 17});
-  if (random.one_in(12))
-    out.features = {"nosparse", "nounwritten", "norefcount"};
-  else
-    maybe(out.features, 10, "nounwritten");
-  maybe(out.features, 4, "noinline-data");
-  maybe(out.features, 5, "metaecc");
-  maybe(out.features, 4, "noindexed-dirs");
-  maybe(out.features, 6, "noappend-dio");
-  maybe(out.features, 6, "usrquota");
-  maybe(out.options, 4, "barrier=1");
-  maybe(out.options, 4, "resv_level=0");
-  maybe(out.options, 5, "localalloc=0");
-  if (out.nodes == 1) maybe(out.options, 6, "coherency=buffered");
-  return out;
-}
 
 std::vector<FuzzOperation> draw_fuzz_program(FuzzRandom& random, const FuzzVolume& volume,
                                              const FuzzMix& mix) {

@@ -27,6 +27,20 @@ bool has_all(const std::vector<std::string>& required, const std::set<std::strin
   });
 }
 
+/// An element of KnownFuzzBug::operations.
+struct OperationPattern {
+  explicit OperationPattern(const std::string& text)
+      : names(text.substr(0, text.find(' '))),
+        settings(text.substr(std::min(text.size(), names.size() + 1))) {}
+
+  bool operator()(const FuzzOperation& one) const {
+    return is_among(names, info_of(one.kind).name) &&
+           (settings.empty() || Pattern(settings).find_first(text_of(one)));
+  }
+
+  std::string names, settings;
+};
+
 std::vector<std::string> read_word_list(const toml::table& table, const char* key, const std::string& place) {
   std::vector<std::string> out;
   if (!table.contains(key)) return out;
@@ -51,14 +65,24 @@ KnownFuzzBug read_known_bug(const toml::table& table, const std::string& place) 
   for (const std::string& error :
        {file_system_name_error(out.file_system), pattern_error(out.symptom), pattern_error(out.detail)})
     if (!error.empty()) fail(ErrorKind::input, "{}: {}", place, error);
-  for (const std::string& alternatives : out.operations)
-    for (const std::string& name : split_at(alternatives, '|'))
+  for (const std::string& text : out.operations) {
+    const OperationPattern pattern(text);
+    for (const std::string& name : split_at(pattern.names, '|'))
       if (find_fuzz_operation(name) == nullptr)
         fail(ErrorKind::input, "{}: \"{}\" is not an operation: see lab/docs/fuzzing.md", place, name);
+    if (const std::string error = pattern_error(pattern.settings); !error.empty())
+      fail(ErrorKind::input, "{}: {}", place, error);
+  }
   if (out.detail.empty() && out.volume.empty() && out.operations.empty())
     fail(ErrorKind::input, "{}: a symptom alone would hide other bugs: add detail, volume or operations",
          place);
   return out;
+}
+
+/// Returns "punch" for "punch-fails-EINVAL", and an empty string if the symptom is not that of one call.
+std::string failed_call_of(const std::string& symptom) {
+  const size_t end = std::min(symptom.find("-fails-"), symptom.find("-succeeds"));
+  return end == std::string::npos ? "" : symptom.substr(0, end);
 }
 
 /// A plain write, read or sync only prepares or reveals a bug, and many other operations can do that too.
@@ -93,8 +117,9 @@ std::string equivalents_of(Op kind) {
 }  // namespace
 
 bool KnownFuzzBug::matches(const FuzzProgram& program, const FuzzFinding& finding) const {
-  std::set<std::string> names;
-  for (const FuzzOperation& one : program.operations) names.insert(info_of(one.kind).name);
+  const auto is_in_program = [&](const std::string& pattern) {
+    return std::ranges::any_of(program.operations, OperationPattern(pattern));
+  };
   // A symptom alone would hide every other bug with that symptom. So a bug that needs only plain operations
   // is recognised only in programs that have no others.
   if (detail.empty() && volume.empty() && operations.empty() &&
@@ -103,14 +128,17 @@ bool KnownFuzzBug::matches(const FuzzProgram& program, const FuzzFinding& findin
   // std::regex recurses for each character of a match.
   constexpr size_t kMaxDetailBytes = 2000;
   return program.volume.file_system == file_system && has_all(volume, program.volume.properties()) &&
-         has_all(operations, names) && Pattern(symptom).match_whole(finding.symptom) &&
+         std::ranges::all_of(operations, is_in_program) && Pattern(symptom).match_whole(finding.symptom) &&
          Pattern(detail).find_first(finding.detail.substr(0, kMaxDetailBytes));
 }
 
 FuzzProgram KnownFuzzBug::without_trigger(FuzzProgram program) const {
-  std::erase_if(program.operations,
-                [&](const FuzzOperation& one) { return is_among(operations.at(0), info_of(one.kind).name); });
+  std::erase_if(program.operations, OperationPattern(operations.at(0)));
   return program;
+}
+
+bool KnownFuzzBug::is_failure_of_trigger(const FuzzFinding& finding) const {
+  return is_among(OperationPattern(operations.at(0)).names, failed_call_of(finding.symptom));
 }
 
 std::vector<KnownFuzzBug> load_known_fuzz_bugs(const fs::path& file) {
@@ -128,7 +156,9 @@ fs::path default_known_fuzz_bugs_file() {
 KnownFuzzBug describe_fuzz_bug(const std::string& name, const FuzzProgram& program,
                                const std::vector<std::string>& symptoms) {
   std::vector<std::string> patterns;
-  for (const std::string& symptom : symptoms) patterns.push_back(regex_for_literal(symptom));
+  // The fsck codes stay exact, because no trigger test tells two bugs apart that fsck finds.
+  for (const std::string& symptom : symptoms)
+    patterns.push_back(symptom.starts_with("fsck-") ? symptom : symptom_family(symptom));
   const std::set<std::string> properties = program.volume.properties();
   KnownFuzzBug out{.bug = name,
                    .file_system = program.volume.file_system,
@@ -138,6 +168,9 @@ KnownFuzzBug describe_fuzz_bug(const std::string& name, const FuzzProgram& progr
   std::set<Op, std::greater<>> kinds;
   for (const FuzzOperation& one : program.operations)
     if (is_special(one)) kinds.insert(one.kind);
+  // If the other operations make one call fail, they probably make more calls fail.
+  if (kinds.size() > 1 && contains(symptoms.at(0), "-fails-"))
+    std::erase_if(kinds, [&](Op kind) { return failed_call_of(symptoms[0]) == info_of(kind).name; });
   for (const Op kind : kinds)
     if (std::ranges::count(out.operations, equivalents_of(kind)) == 0)
       out.operations.push_back(equivalents_of(kind));

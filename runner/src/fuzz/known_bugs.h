@@ -10,7 +10,8 @@
 namespace o2lab {
 
 /// A predicate for one bug. cases/fuzz-known.toml documents the fields. In `volume` and `operations`, an
-/// element may list alternatives, as in "clone|reflink".
+/// element may list alternatives, as in "clone|reflink". An operation may be followed by a space and a
+/// regular expression for its settings.
 struct KnownFuzzBug {
   std::string bug;
   std::string file_system;
@@ -22,6 +23,8 @@ struct KnownFuzzBug {
   bool matches(const FuzzProgram& program, const FuzzFinding& finding) const;
   /// Returns the program without the first of `operations`. If that still fails, it shows another bug.
   FuzzProgram without_trigger(FuzzProgram program) const;
+  /// Returns whether the symptom is the failure of the trigger itself, which no program without it can show.
+  bool is_failure_of_trigger(const FuzzFinding& finding) const;
 };
 
 /// Reads a file in the format of cases/fuzz-known.toml. Throws ErrorKind::input.

@@ -60,7 +60,8 @@ std::vector<FuzzFinding> judge_trace(std::span<const FuzzCall> calls, std::span<
 }
 
 FuzzModel::FuzzModel(const FuzzVolume& volume, bool may_be_full)
-    : orders_data_(!volume.has("data=writeback")),
+    : unordered_unit_(volume.has("data=writeback") ? volume.cluster : 0),
+      direct_writes_set_times_(volume.is_ocfs2()),
       must_support_fallocate_(volume.is_ocfs2() && !volume.has("nounwritten") && !volume.has("nosparse")),
       may_be_full_(may_be_full) {
   name_history_.fill({nullptr});
@@ -101,7 +102,7 @@ void FuzzModel::report(const std::optional<FuzzFinding>& finding, ModelInode& in
   if (!finding) return;
   report({finding->symptom, fmt::format("{}: {}", text_of(call_), finding->detail)});
   // Later calls would only show consequences.
-  if (symptom_family(finding->symptom) == "data") inode.data_is_known = false;
+  if (symptom_family(finding->symptom) == kWrongContentsFamily) inode.data_is_known = false;
   inode.times_are_known = false;
 }
 
@@ -228,7 +229,7 @@ void FuzzModel::check_after_crash() {
     const ObservedFile seen(result_->values);
     finding = {"unexpected-file", "the file exists although its removal was synced"};
     for (const InodePtr& candidate : candidates)
-      if (candidate && finding) finding = candidate->crash_mismatch(seen, orders_data_);
+      if (candidate && finding) finding = candidate->crash_mismatch(seen, unordered_unit_);
     InodePtr& inode = recovered_inodes_[seen.inode];
     if (!inode) inode = inodes_.emplace_back(std::make_shared<ModelInode>(seen));
     names_.at(call_.file) = inode;

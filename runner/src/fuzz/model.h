@@ -81,7 +81,8 @@ class FuzzModel {
   bool has_dir(const std::string& dir) const { return dir.empty() || dirs_.contains(dir); }
   int64_t subdir_count(const std::string& dir) const;
 
-  const bool orders_data_;
+  const int64_t unordered_unit_;  ///< see ModelInode::crash_mismatch()
+  const bool direct_writes_set_times_;
   const bool must_support_fallocate_;
   const bool may_be_full_;
   FuzzOperation call_;

@@ -112,7 +112,9 @@ void FuzzModel::apply_write(ModelInode& inode) {
   const int64_t offset = call_.has(op_trait::kRange) ? call_.offset : inode.size();
   const ByteRun run{offset, offset + written, call_.byte};
   inode.write(call_.node, run);
-  touch(inode, TimeChange::must, TimeChange::must);
+  // GFS2 deliberately leaves the times alone, so that direct writes need only a shared glock.
+  const TimeChange change = must_if(direct_writes_set_times_ || !call_.has(op_trait::kDirect));
+  touch(inode, change, change);
   if (call_.argument == 0) return;
   inode.sync_range(run);
   sync_creation(inode);

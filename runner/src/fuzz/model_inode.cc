@@ -226,15 +226,33 @@ std::optional<FuzzFinding> ModelInode::file_mismatch(const ObservedFile& seen, i
   return of_mtime ? of_mtime : of_ctime;
 }
 
-std::optional<FuzzFinding> ModelInode::crash_mismatch(const ObservedFile& seen, bool orders_data) const {
+std::vector<ByteRun> ModelInode::runs_in_synced_units(const std::vector<ByteRun>& runs, int64_t unit) const {
+  FileContents changed;
+  const auto mark = [&](int64_t offset, int64_t end) {
+    changed.write({offset / unit * unit, (end + unit - 1) / unit * unit, 1});
+  };
+  for (const ByteRun& range : last_writers_.read(0, last_writers_.size()))
+    if (range.byte != 0) mark(range.offset, range.end);
+  if (min_size_ < max_size_) mark(min_size_, max_size_);
+  std::vector<ByteRun> out;
+  for (const ByteRun& run : runs)
+    for (const ByteRun& part : changed.read(run.offset, run.end))
+      if (part.byte == 0) out.push_back({part.offset, part.end, run.byte});
+  return out;
+}
+
+std::optional<FuzzFinding> ModelInode::crash_mismatch(const ObservedFile& seen,
+                                                      int64_t unordered_unit) const {
   if (data_is_known && (seen.size < min_size_ || seen.size > max_size_))
     return FuzzFinding{"wrong-size",
                        fmt::format("the size is {}, expected {} to {}", seen.size, min_size_, max_size_)};
   if (seen.data.length < std::min(seen.size, kMinCheckedBytes))
     return wrong_value("wrong-size", "the readable size", seen.data.length, seen.size);
-  if (data_is_known && (orders_data || data_writers_.empty())) {
-    if (Mismatch found = runs_mismatch(seen.data.runs, synced_data_, unsynced_writes_)) return found;
-  } else if (orders_data && !may_have_stale_data) {
+  if (data_is_known) {
+    const std::vector<ByteRun> runs =
+        unordered_unit == 0 ? seen.data.runs : runs_in_synced_units(seen.data.runs, unordered_unit);
+    if (Mismatch found = runs_mismatch(runs, synced_data_, unsynced_writes_)) return found;
+  } else if (unordered_unit == 0 && !may_have_stale_data) {
     if (Mismatch found = stale_data_in(seen.data.runs)) return found;
   }
   std::set<int64_t> ignored = unknown_xattrs_;

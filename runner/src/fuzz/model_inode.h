@@ -84,8 +84,9 @@ class ModelInode {
   std::optional<FuzzFinding> read_mismatch(const ObservedData& seen, int64_t length) const;
   /// `read_limit` is the number of bytes at which "check" stops reading. Remembers the timestamps.
   std::optional<FuzzFinding> file_mismatch(const ObservedFile& seen, int64_t read_limit);
-  /// Without `orders_data` (data=writeback), data that was not synced may be anything.
-  std::optional<FuzzFinding> crash_mismatch(const ObservedFile& seen, bool orders_data) const;
+  /// With data=writeback, `unordered_unit` is the size of an allocation, and a unit with an unsynced change
+  /// may contain anything. It is 0 otherwise.
+  std::optional<FuzzFinding> crash_mismatch(const ObservedFile& seen, int64_t unordered_unit) const;
 
   int64_t links = 1;
   /// False after a call that changed an unknown part of the data, such as a write that ran out of space. The
@@ -99,6 +100,9 @@ class ModelInode {
   bool was_ever_locked = false;
 
  private:
+  /// Returns the parts of `runs` that are in units without an unsynced write or change of size.
+  std::vector<ByteRun> runs_in_synced_units(const std::vector<ByteRun>& runs, int64_t unit) const;
+
   FileContents data_;
   ModelPermissions permissions_;
   ModelXattrs xattrs_;

@@ -37,10 +37,11 @@ TEST(FuzzModel, AgreesWithTheFileSystemOfTheHost) {
 
 /// Returns the symptoms of a program on the host, after `change` has altered the first result of `kind`.
 std::vector<std::string> symptoms_of(const std::string& operations, Op kind,
-                                     const std::function<void(FuzzCallResult&)>& change) {
+                                     const std::function<void(FuzzCallResult&)>& change,
+                                     const std::string& volume = "ocfs2 nodes=2 options=barrier=1") {
   HostFuzzTarget target;
   FuzzRunner runner(target);
-  const FuzzProgram program = parse_fuzz_program("volume ocfs2 nodes=2 options=barrier=1\n" + operations);
+  const FuzzProgram program = parse_fuzz_program("volume " + volume + "\n" + operations);
   EXPECT_THAT(runner.run(program), IsEmpty()) << operations;
   bool is_planted = false;
   target.tamper = [&](const FuzzOperation& call, FuzzCallResult& result) {
@@ -154,6 +155,27 @@ TEST(FuzzModel, AfterACrashSyncedDataMustBeThereAndOtherDataMayBe) {
     EXPECT_EQ(first_symptom(no_promise, set_result(ENOENT)), "") << no_promise;
     EXPECT_EQ(first_symptom(no_promise, set_contents({})), "") << no_promise;
   }
+}
+
+TEST(FuzzModel, WithoutOrderedDataOnlyTheClustersOfUnsyncedWritesMayBeStale) {
+  const auto first_symptom = [](const std::vector<std::pair<int64_t, int64_t>>& runs) {
+    return symptoms_of(
+               "node1 write a offset=0 length=16384 sync=1 byte=1\nnode1 syncfs\n"
+               "node1 write a offset=8200 length=1 byte=2\npower-cut",
+               Op::check, set_contents(runs), "ocfs2 cluster=8192 options=data=writeback")
+        .at(0);
+  };
+  EXPECT_THAT(first_symptom({{8192, 1}, {8192, kStaleByte}}),
+              testing::Not(testing::EndsWith("-after-crash")));
+  EXPECT_EQ(first_symptom({{8191, 1}, {8193, kStaleByte}}), "stale-data-after-crash");
+}
+
+TEST(FuzzModel, OnlyGfs2MayKeepTheTimesInADirectWrite) {
+  if (!HostFuzzTarget().is_ext4()) GTEST_SKIP() << "the host may have no direct I/O";
+  const std::string program = "node1 direct-write a offset=0 length=4096 byte=1\nnode1 stat a";
+  EXPECT_EQ(symptoms_of(program, Op::stat, set_value(5, 1), "ocfs2").at(0), "stale-mtime");
+  // The next check then sees the real time.
+  EXPECT_EQ(symptoms_of(program, Op::stat, set_value(5, 1), "gfs2").at(0), "wrong-mtime");
 }
 
 TEST(FuzzModel, ASyncHoldsAlthoughAnotherNodeHasUnsyncedData) {

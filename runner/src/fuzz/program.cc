@@ -67,9 +67,15 @@ bool FuzzProgram::contains(Op kind) const {
 }
 
 std::string symptom_family(const std::string& symptom) {
-  for (const std::string_view data : {"stale-data", "lost-data", "wrong-data", "wrong-size", "data-in-hole"})
-    if (symptom.starts_with(data)) return "data" + symptom.substr(data.size());
-  return symptom.starts_with("fsck-") ? "fsck" : symptom;
+  for (const std::string& data : split_at(trimmed(kWrongContentsFamily, "()"), '|'))
+    if (symptom.starts_with(data)) return kWrongContentsFamily + symptom.substr(data.size());
+  // Any other symptom is a regular expression for itself, because it has only letters, digits, _ and -.
+  if (symptom.starts_with("kernel-")) return symptom;
+  if (symptom.starts_with("fsck-")) return "fsck-.*";
+  if (symptom.ends_with("-hangs")) return ".*-hangs";
+  if (symptom.ends_with("-mtime") || symptom.ends_with("-ctime")) return "(stale|wrong)-[mc]time";
+  const size_t error = symptom.find("-fails-");
+  return error == std::string::npos ? symptom : ".*" + symptom.substr(error);
 }
 
 std::string text_of(const FuzzVolume& volume) {

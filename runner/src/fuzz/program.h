@@ -49,9 +49,11 @@ struct FuzzFinding {
   bool operator==(const FuzzFinding&) const = default;
 };
 
-/// Returns "data" for all symptoms of wrong file contents and "fsck" for all fsck codes, because one bug
-/// causes several of them. Returns other symptoms unchanged.
+/// Returns a regular expression for the symptoms that one bug tends to cause together: all wrong contents,
+/// all wrong times, all hangs, all fsck codes, or one errno from any call.
 std::string symptom_family(const std::string& symptom);
+inline constexpr const char* kWrongContentsFamily =
+    "(stale-data|lost-data|wrong-data|wrong-size|data-in-hole)";
 
 /// Returns a line such as "volume ocfs2 nodes=1 block=1024 cluster=65536 features=metaecc".
 std::string text_of(const FuzzVolume& volume);

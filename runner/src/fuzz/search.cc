@@ -34,6 +34,23 @@ Isolation isolation_for(const FuzzSuspect& suspect) {
              : Isolation::new_volume;
 }
 
+/// Which call hangs depends on timing, and on the operations that the shrinker has removed.
+bool shows_suspect(const FuzzFinding& finding, const FuzzSuspect& suspect) {
+  const std::string& symptom = suspect.finding.symptom;
+  return finding.symptom == symptom || (finding.symptom.ends_with("-hangs") && symptom.ends_with("-hangs"));
+}
+
+bool has_cost_too_much(const FuzzSuspect& suspect) {
+  constexpr size_t kMaxCandidates = 200;
+  constexpr ptrdiff_t kMaxLostLabs = 12;
+  const auto has_failed = [&](const auto& outcome) {
+    return std::ranges::any_of(outcome.second,
+                               [&](const FuzzFinding& one) { return shows_suspect(one, suspect); });
+  };
+  return suspect.outcomes.size() >= kMaxCandidates ||
+         (suspect.ends_lab && std::ranges::count_if(suspect.outcomes, has_failed) >= kMaxLostLabs);
+}
+
 class FuzzSearch {
  public:
   FuzzSearch(FuzzTarget& target, FuzzJob& job, const FuzzSearchOptions& options)
@@ -59,7 +76,7 @@ class FuzzSearch {
                      const std::string& expected_symptom) {
     for (const FuzzFinding& finding : findings)
       if (const std::string& symptom = finding.symptom;
-          symptom != expected_symptom &&
+          symptom_family(symptom) != symptom_family(expected_symptom) &&
           (symptom.starts_with("kernel-") || symptom.ends_with("-hangs") || symptom == "node-failure"))
         side_findings_.push_back({program, runner_.history(), finding, !runner_.is_usable()});
   }
@@ -75,13 +92,18 @@ class FuzzSearch {
   }
 
   void leave_volume() { note_failures(runner_.history(), runner_.finish_volume(false), ""); }
-  bool has_time() const { return job_.counters.search_seconds + job_.counters.shrink_seconds < job_.seconds; }
+  bool has_time() const {
+    return job_.counters.search_seconds + job_.counters.shrink_seconds < job_.seconds &&
+           (!job_.ends_at_finding || (job_.suspects.empty() && job_.shrunk.empty()));
+  }
 
   void progress(const std::string& text) {
     const HostClock::time_point now = HostClock::now();
     (is_shrinking_ ? job_.counters.shrink_seconds : job_.counters.search_seconds) +=
         to_seconds(now - std::exchange(accounted_until_, now));
     job_.counters.calls += runner_.call_count() - std::exchange(accounted_calls_, runner_.call_count());
+    for (const auto& [name, count] : runner_.take_successes())
+      if (!is_shrinking_) job_.counters.successes[name] += count;
     options_.on_progress(text);
   }
 
@@ -123,8 +145,7 @@ class FuzzSearch {
                                            Isolation isolation, int attempt = 0) {
     const std::string key = outcome_key(candidate, isolation, attempt);
     if (!suspect.outcomes.contains(key)) {
-      const size_t max_candidates = suspect.ends_lab ? 60 : 200;
-      if (is_reducing_ && suspect.outcomes.size() >= max_candidates) return std::nullopt;
+      if (is_reducing_ && has_cost_too_much(suspect)) return std::nullopt;
       if (!runner_.is_usable()) throw TargetLost();
       suspect.outcomes[key] = isolation == Isolation::same_volume
                                   ? runner_.run(candidate)
@@ -134,7 +155,7 @@ class FuzzSearch {
           fmt::format("shrinking {}, {} operations", suspect.finding.symptom, candidate.operations.size()));
     }
     for (const FuzzFinding& finding : suspect.outcomes[key])
-      if (finding.symptom == suspect.finding.symptom) return finding;
+      if (shows_suspect(finding, suspect)) return finding;
     return std::nullopt;
   }
 
@@ -150,11 +171,9 @@ class FuzzSearch {
       if (!known.matches(suspect.program, suspect.finding)) continue;
       if (!known.operations.empty() && is_confined_to_program(suspect)) {
         const FuzzProgram reduced = known.without_trigger(suspect.program);
-        const bool has_failed_call = std::ranges::any_of(
-            split_at(known.operations[0], '|'),
-            [&](const std::string& name) { return suspect.finding.symptom.starts_with(name + "-"); });
-        if (const auto other =
-                has_failed_call ? std::nullopt : try_candidate(suspect, reduced, isolation_for(suspect))) {
+        if (const auto other = known.is_failure_of_trigger(suspect.finding)
+                                   ? std::nullopt
+                                   : try_candidate(suspect, reduced, isolation_for(suspect))) {
           suspect.program = reduced;
           suspect.finding = *other;
           return is_known(suspect);
@@ -188,8 +207,9 @@ class FuzzSearch {
                       .finding = *try_candidate(suspect, smallest, Isolation::new_volume, last),
                       .original_length = std::ssize(program.operations),
                       .is_reproducible = true};
+    out.symptoms = {out.finding.symptom};
     for (const FuzzFinding& finding : suspect.outcomes.at(outcome_key(smallest, Isolation::new_volume, last)))
-      out.symptoms.push_back(finding.symptom);
+      if (finding.symptom != out.finding.symptom) out.symptoms.push_back(finding.symptom);
     return out;
   }
 
@@ -248,41 +268,12 @@ FuzzCounters& FuzzCounters::operator+=(const FuzzCounters& other) {
   search_seconds += other.search_seconds;
   shrink_seconds += other.shrink_seconds;
   for (const auto& [bug, count] : other.hits) hits[bug] += count;
+  for (const auto& [name, count] : other.successes) successes[name] += count;
   return *this;
 }
 
 void run_fuzz_job(FuzzTarget& target, FuzzJob& job, const FuzzSearchOptions& options) {
   FuzzSearch(target, job, options).run();
-}
-
-std::string name_of(const ShrunkFinding& shrunk) {
-  constexpr size_t kMaxNameLength = 44;
-  std::string out = lower_case(shrunk.finding.symptom).substr(0, kMaxNameLength);
-  std::ranges::replace(out, '_', '-');
-  out = trimmed(out, "-");
-  std::set<Op, std::greater<>> kinds;
-  for (const FuzzOperation& one : shrunk.program.operations)
-    if (shrunk.is_reproducible && one.kind >= Op::truncate && one.kind < Op::remove_all)
-      kinds.insert(one.kind);
-  for (const Op kind : kinds)
-    if (const std::string name = info_of(kind).name;
-        !contains(out, name) && out.size() + name.size() < kMaxNameLength)
-      out += "-" + name;
-  return out;
-}
-
-bool is_duplicate_of(const ShrunkFinding& earlier, const ShrunkFinding& shrunk) {
-  const auto shows_symptom_of = [](const ShrunkFinding& one, const ShrunkFinding& other) {
-    return std::ranges::count(one.symptoms, symptom_family(other.finding.symptom), symptom_family) > 0;
-  };
-  const auto needs_no_more_than = [](const ShrunkFinding& simple, const ShrunkFinding& other) {
-    return describe_fuzz_bug("", simple.program, {other.finding.symptom})
-        .matches(other.program, other.finding);
-  };
-  if (!shrunk.is_reproducible) return earlier.finding.symptom == shrunk.finding.symptom;
-  return earlier.is_reproducible &&
-         (shows_symptom_of(earlier, shrunk) || shows_symptom_of(shrunk, earlier)) &&
-         (needs_no_more_than(earlier, shrunk) || needs_no_more_than(shrunk, earlier));
 }
 
 void to_json(nlohmann::json& out, const FuzzProgram& program) {

@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "fuzz/generator.h"
 #include "fuzz/known_bugs.h"
+#include "fuzz/shrunk_finding.h"
 #include "fuzz/target.h"
 
 namespace o2lab {
@@ -23,18 +24,11 @@ struct FuzzSuspect {
   std::map<std::string, std::vector<FuzzFinding>> outcomes = {};
 };
 
-struct ShrunkFinding {
-  FuzzProgram program;
-  FuzzFinding finding;
-  std::vector<std::string> symptoms = {};  ///< of `finding` and of all other findings of `program`
-  int64_t original_length = 0;             ///< the number of operations before shrinking
-  bool is_reproducible = false;            ///< if false, `program` is the volume's whole history
-};
-
 struct FuzzCounters {
   int64_t volumes = 0, programs = 0, calls = 0;
   double search_seconds = 0, shrink_seconds = 0;  ///< in host time
   std::map<std::string, int64_t> hits = {};       ///< the number of findings of each known bug
+  std::map<std::string, int64_t> successes = {};  ///< the calls of the search that succeeded, by name
   FuzzCounters& operator+=(const FuzzCounters& other);
 };
 
@@ -49,6 +43,7 @@ struct FuzzJob {
   std::deque<FuzzSuspect> suspects = {};
   std::vector<ShrunkFinding> shrunk = {};
   FuzzCounters counters = {};
+  bool ends_at_finding = false;
 };
 
 struct FuzzSearchOptions {
@@ -62,11 +57,6 @@ struct FuzzSearchOptions {
 /// Shrinks the job's suspects, then searches. Returns early if the target becomes unusable.
 void run_fuzz_job(FuzzTarget& target, FuzzJob& job, const FuzzSearchOptions& options);
 
-/// Returns a name such as "stale-data-clone-punch" for the folder of a bug.
-std::string name_of(const ShrunkFinding& shrunk);
-/// Returns whether `shrunk` is most likely the bug of `earlier` again.
-bool is_duplicate_of(const ShrunkFinding& earlier, const ShrunkFinding& shrunk);
-
 void to_json(nlohmann::json& out, const FuzzProgram& program);
 void from_json(const nlohmann::json& in, FuzzProgram& program);
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(FuzzFinding, symptom, detail)
@@ -74,9 +64,9 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(KnownFuzzBug, bug, file_system, symptom, deta
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(FuzzSuspect, program, history, finding, ends_lab, outcomes)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(ShrunkFinding, program, finding, symptoms, original_length,
                                    is_reproducible)
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(FuzzCounters, volumes, programs, calls, search_seconds, shrink_seconds,
-                                   hits)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(FuzzCounters, volumes, programs, calls, search_seconds,
+                                                shrink_seconds, hits, successes)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(FuzzJob, file_system, seed, next_volume, end_volume, seconds, known,
-                                   suspects, shrunk, counters)
+                                   suspects, shrunk, counters, ends_at_finding)
 
 }  // namespace o2lab

@@ -88,6 +88,17 @@ TEST(FuzzSearch, AKnownBugDoesNotHideAnotherWithTheSameSymptom) {
   EXPECT_EQ(name_of(job.shrunk[0]), "wrong-link-count-truncate");
 }
 
+TEST(FuzzSearch, CanEndAtTheFirstFinding) {
+  BuggyTarget target({Op::chmod});
+  FuzzJob job = small_job();
+  job.end_volume = 1000;
+  job.ends_at_finding = true;
+  run_fuzz_job(target, job, small_search());
+  EXPECT_THAT(job.shrunk, SizeIs(1));
+  EXPECT_THAT(job.counters.hits, IsEmpty());
+  EXPECT_GT(job.counters.successes["chmod"], 0);
+}
+
 TEST(FuzzSearch, ShrinksAHangOverManyLabs) {
   BuggyTarget target({Op::chmod}, true);
   FuzzJob job = small_job();
@@ -149,6 +160,42 @@ node1 punch b offset=0 length=512
 )");
 }
 
+TEST(FuzzShrinker, ReplacesAnOperationThatOnlyCreatesTheFile) {
+  const FuzzProgram smallest =
+      shrink_fuzz_program(parse_fuzz_program("volume ocfs2\nnode1 acl b permissions=2"),
+                          [](const FuzzProgram& candidate) { return !candidate.operations.empty(); });
+  EXPECT_EQ(text_of(smallest.operations.at(0)), "node1 write b offset=0 length=512 byte=0x61");
+}
+
+TEST(FuzzShrinker, RemovesARenameThatOnlyConnectsTwoOperations) {
+  const FuzzProgram program =
+      parse_fuzz_program("volume ocfs2\nnode1 stat a\nnode1 rename b source=a\nnode1 close b");
+  const FuzzProgram expected = parse_fuzz_program("volume ocfs2\nnode1 stat a\nnode1 close a");
+  EXPECT_EQ(shrink_fuzz_program(program, [&](const FuzzProgram& candidate) { return candidate == expected; }),
+            expected);
+}
+
+TEST(ShrunkFindings, OneCauseThatMakesSeveralCallsFailIsOneBug) {
+  const auto finding = [](const std::string& operations, const std::string& symptom) {
+    return ShrunkFinding{
+        parse_fuzz_program("volume ocfs2\n" + operations), {symptom, ""}, {symptom}, 9, true};
+  };
+  const ShrunkFinding first = finding("node1 immutable a\nnode1 access a", "access-fails-EPERM");
+  EXPECT_TRUE(is_duplicate_of(first, finding("node1 immutable a\nnode1 unlink a", "unlink-fails-EPERM")));
+  EXPECT_FALSE(is_duplicate_of(first, finding("node1 immutable a\nnode1 unlink a", "unlink-fails-EIO")));
+  EXPECT_FALSE(is_duplicate_of(first, finding("node1 chmod a\nnode1 unlink a", "unlink-fails-EPERM")));
+}
+
+TEST(KnownFuzzBugs, AnOperationCanBeLimitedByItsSettings) {
+  const KnownFuzzBug known{
+      .bug = "x", .file_system = "ocfs2", .symptom = "lost-data", .operations = {"punch|write offset=0 "}};
+  const std::string other = "volume ocfs2\nnode1 punch a offset=1 length=1\nnode1 read a offset=0 length=1\n";
+  const FuzzProgram program = parse_fuzz_program(other + "node1 punch a offset=0 length=1");
+  EXPECT_TRUE(known.matches(program, {"lost-data", ""}));
+  EXPECT_FALSE(known.matches(parse_fuzz_program(other), {"lost-data", ""}));
+  EXPECT_EQ(known.without_trigger(program), parse_fuzz_program(other));
+}
+
 TEST(KnownFuzzBugs, EachEntryOfTheRepositoryHasABugFolder) {
   const std::vector<KnownFuzzBug> all = load_known_fuzz_bugs(default_known_fuzz_bugs_file());
   EXPECT_FALSE(all.empty());
@@ -172,6 +219,7 @@ TEST(KnownFuzzBugs, MistakesAreRefusedWithTheirLine) {
   EXPECT_THAT(error_of("symptom = '('\ndetail = 'x'"), HasSubstr("known.toml:2: "));
   EXPECT_THAT(error_of("symptom = 'a'\noperations = ['clone|pnuch']"),
               HasSubstr("\"pnuch\" is not an operation"));
+  EXPECT_THAT(error_of("symptom = 'a'\noperations = ['punch (']"), HasSubstr("known.toml:2: "));
   EXPECT_THAT(error_of("symptom = 'a'\nvolume = 'nosparse'"), HasSubstr("volume must be a list of strings"));
   EXPECT_THAT(error_of("symptom = 'a'\ncalls = []"), HasSubstr("calls: the keys are"));
 }

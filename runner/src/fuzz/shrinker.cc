@@ -26,6 +26,7 @@ class ProgramShrinker {
     remove_operations(best_.operations.size() / 2);
     use_one_node();
     const FuzzProgram before = best_;
+    for (size_t i = best_.operations.size(); i > 0; --i) bypass_second_name(i - 1);
     for (size_t i = 0; i < best_.operations.size(); ++i) simplify_operation(i);
     if (best_ != before) remove_operations(1);
     simplify_volume();
@@ -102,6 +103,21 @@ class ProgramShrinker {
     });
   }
 
+  /// A link or a rename often remains only because the later operations use the new name.
+  void bypass_second_name(size_t index) {
+    const FuzzOperation naming = best_.operations[index];
+    if (naming.kind != Op::link && naming.kind != Op::rename && naming.kind != Op::reflink &&
+        naming.kind != Op::clone)
+      return;
+    attempt([&](FuzzProgram& program) {
+      std::vector<FuzzOperation>& all = program.operations;
+      for (auto one = all.erase(all.begin() + static_cast<ptrdiff_t>(index)); one != all.end(); ++one) {
+        if (one->has(kNamesFile) && one->file == naming.file) one->file = naming.source;
+        if (one->has(kHasSource) && one->source == naming.file) one->source = naming.source;
+      }
+    });
+  }
+
   void simplify_operation(size_t index) {
     const auto change = [&](const std::function<void(FuzzOperation&)>& how) {
       return attempt_at(index, how);
@@ -128,6 +144,19 @@ class ProgramShrinker {
       become(Op::read);
     } else if (kind == Op::open_truncate) {
       change([](FuzzOperation& one) { one.kind = Op::truncate; });
+    } else if (kind != Op::write && original.has(kUsesDescriptor)) {
+      // The operation may be there only because it creates the file or sets its size.
+      const int64_t end = kind == Op::truncate && original.offset > 0 ? original.offset : kSectorBytes;
+      const int64_t offset = end > kMaxCallLength ? end - 1 : 0;
+      if (change([&](FuzzOperation& one) {
+            one = {.node = one.node,
+                   .kind = Op::write,
+                   .file = one.file,
+                   .offset = offset,
+                   .length = end - offset,
+                   .byte = 0x61};
+          }))
+        return;
     }
     if (kind == Op::kill && best_.volume.nodes == 1)
       change([](FuzzOperation& one) { one = {.kind = Op::power_cut}; });

@@ -68,6 +68,9 @@ std::vector<FuzzFinding> FuzzRunner::run(const FuzzProgram& program) {
     results_.clear();
     const std::vector<FuzzFinding> failures = target_.run(calls_, results_);
     call_count_ += std::ssize(results_);
+    for (size_t i = 0; i < results_.size(); ++i)
+      if (const Op kind = calls_[i].operation.kind; results_[i].error == 0)
+        ++successes_[info_of(kind == Op::held_write && !results_[i].was_held ? Op::aio_write : kind).name];
     // A kernel report comes first, because wrong results often follow from it.
     append_findings(out, failures);
     append_findings(out, judge_trace(calls_, results_, program.volume));

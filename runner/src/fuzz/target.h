@@ -2,7 +2,8 @@
 // The file system under test, and the class that runs and judges programs on it.
 #pragma once
 
-#include <optional>
+#include <map>
+#include <utility>
 #include <vector>
 
 #include "fuzz/calls.h"
@@ -45,6 +46,8 @@ class FuzzRunner {
   std::string last_trace() const;
   bool is_usable() const { return target_.is_usable(); }
   int64_t call_count() const { return call_count_; }
+  /// Returns how often each call has succeeded since the previous use of this method.
+  std::map<std::string, int64_t> take_successes() { return std::exchange(successes_, {}); }
 
  private:
   FuzzTarget& target_;
@@ -52,6 +55,7 @@ class FuzzRunner {
   bool is_mounted_ = false;
   bool is_used_up_ = false;
   int64_t directory_count_ = 0, call_count_ = 0;
+  std::map<std::string, int64_t> successes_;
   std::vector<FuzzCall> calls_;
   std::vector<FuzzCallResult> results_;
 };

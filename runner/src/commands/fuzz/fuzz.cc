@@ -30,6 +30,7 @@ struct FuzzArguments {
   fs::path known_file;
   fs::path resume_dir;
   int jobs = 0;
+  bool until_fail = false;
   std::string lab;
 };
 
@@ -59,8 +60,9 @@ int run_fuzz(const FuzzArguments& arguments, FuzzState state, const StopFd& stop
   const std::string reference = state.settings.reference;
   ensure_kernel_built(run.repository, run.flavour, stop, stdout);
   if (!reference.empty()) ensure_kernel_built(run.repository, reference, stop, stdout);
-  FuzzStrategy strategy(run, std::move(state),
-                        {std::move(known), load_kernel(run.repository, run.flavour), reference});
+  FuzzStrategy strategy(
+      run, std::move(state),
+      {std::move(known), load_kernel(run.repository, run.flavour), reference, stdout, arguments.until_fail});
   return run_fuzz_strategy(strategy, run, arguments.jobs, stop);
 }
 
@@ -72,6 +74,8 @@ int fuzz_command(Args& args) {
   add_duration_option(args, "--time", arguments.time,
                       "How long to search: 90s, 10m, 1h. Findings are still shrunk and confirmed after that")
       .shows_default("10m");
+  args.add_flag("--until-fail", arguments.until_fail,
+                "End the search at the first finding that is not a known bug");
   args.add("--fs", arguments.file_system, "File system: ocfs2 on o2cb, or gfs2 on dlm")
       .checked_by([](std::string& name) { return file_system_name_error(name); })
       .shows_default();
