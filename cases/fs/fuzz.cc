@@ -10,9 +10,9 @@ LAB_CASE(
     Guards("a fixed set of random programs gives the results of a POSIX file system on several formats")) {
   // The result of a case in the quick selection must not depend on chance. So the seed is fixed, and nothing
   // runs concurrently or crashes.
-  const FuzzMix mix{
-      .excluded = {Op::aio_write, Op::held_write, Op::disturb, Op::power_cut, Op::kill, Op::fill},
-      .concurrency = false};
+  const FuzzMix mix{.excluded = {Op::aio_write, Op::held_write, Op::disturb, Op::fail_reads, Op::power_cut,
+                                 Op::kill, Op::fill},
+                    .concurrency = false};
   const FuzzCounters counters =
       fuzz_in_case(lab, {.seed = 1, .volumes = 6}, {.mix = mix, .programs_per_volume = 12});
   // The model lets a file system refuse these calls, so it would not notice if they never worked.

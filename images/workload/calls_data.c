@@ -23,6 +23,7 @@
 #define PAGE_BYTES 4096
 #define PIPE_BYTES (1 << 20)
 #define MAX_AIO_WRITES 128
+#define STALE_BYTE 0x6f
 
 /* Copied from fs/ocfs2/ocfs2_ioctl.h, because no package installs that header. */
 struct move_extents_arguments {
@@ -64,9 +65,23 @@ static int64_t report_data(int64_t count) {
   return count;
 }
 
+/* Fills `data` with the first `length` bytes of a write. The text of the call may give a number of equal
+ * pieces, whose bytes increase by one and avoid STALE_BYTE. */
+static void* fill_write_data(unsigned char* data, const struct call* call, int64_t length) {
+  const int64_t pieces = call->text[0] == '\0' ? 1 : strtoll(call->text, NULL, 10);
+  for (int64_t piece = 0; piece < pieces; piece++) {
+    const int byte = (int)((call->byte + piece) % 256);
+    const int64_t start = call->length * piece / pieces;
+    const int64_t end = min_of(length, call->length * (piece + 1) / pieces);
+    if (start < end) {
+      memset(data + start, byte == STALE_BYTE ? 0xff : byte, (size_t)(end - start));
+    }
+  }
+  return data;
+}
+
 static int64_t write_with_flags(const struct call* call, int flags) {
-  const struct iovec data = {memset(call_buffer, (int)call->byte, (size_t)call->length),
-                             (size_t)call->length};
+  const struct iovec data = {fill_write_data(call_buffer, call, call->length), (size_t)call->length};
   const int sync = call->argument == 0 ? 0 : call->argument == 1 ? RWF_DSYNC : RWF_SYNC;
   return report_count(pwritev2(descriptor_with_flags(call->file, flags), &data, 1, call->offset, sync));
 }
@@ -88,7 +103,7 @@ static int64_t direct_append(const struct call* call) {
 }
 
 static int64_t uring_write(const struct call* call) {
-  memset(call_buffer, (int)call->byte, (size_t)call->length);
+  fill_write_data(call_buffer, call, call->length);
   return report_count(
       run_uring_request(IORING_OP_WRITE, descriptor_of(call->file), call->offset, call->length));
 }
@@ -104,7 +119,7 @@ static int64_t aio_write(const struct call* call) {
   struct iocb request = {.aio_data = (uint64_t)call->length,
                          .aio_lio_opcode = IOCB_CMD_PWRITE,
                          .aio_fildes = (uint32_t)descriptor_with_flags(call->file, O_DIRECT),
-                         .aio_buf = (uintptr_t)memset(data, (int)call->byte, (size_t)call->length),
+                         .aio_buf = (uintptr_t)fill_write_data(data, call, call->length),
                          .aio_nbytes = (uint64_t)call->length,
                          .aio_offset = call->offset};
   struct iocb* requests = &request;
@@ -148,7 +163,7 @@ static const int* splice_pipe(void) {
 
 static int64_t splice_write(const struct call* call) {
   const int* ends = splice_pipe();
-  memset(call_buffer, (int)call->byte, (size_t)call->length);
+  fill_write_data(call_buffer, call, call->length);
   const loff_t end = call->offset + write(ends[1], call_buffer, (size_t)call->length);
   loff_t at = call->offset;
   while (at < end && splice(ends[0], NULL, descriptor_of(call->file), &at, (size_t)(end - at), 0) > 0) {
@@ -192,9 +207,7 @@ static int64_t mmap_write(const struct call* call) {
     errno = EFAULT;
     return -1;
   }
-  if (status.st_size > call->offset) {
-    memset(map + call->offset, (int)call->byte, (size_t)min_of(call->length, status.st_size - call->offset));
-  }
+  fill_write_data(map + call->offset, call, status.st_size - call->offset);
   return 0;
 }
 

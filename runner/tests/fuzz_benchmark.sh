@@ -13,15 +13,15 @@ O2LAB=${O2LAB:-$repository/build/o2lab} SEED=${SEED:-1} JOBS=${JOBS:-1}
 results=$repository/results/fuzz-benchmark
 
 # A finding counts for the first fix whose expression matches "SYMPTOM; VOLUME; OPERATION; OPERATION…" of the shrunk program.
-# The fixes without an expression need a disk error, or a slot that stays unused after a recovery. No program has those.
+# The bug of 0014 shows only while a recovered slot stays unused, and every program mounts a killed node again.
 data='^(stale-data|lost-data|wrong-data|wrong-size|data-in-hole)'
 clone='(clone|clone-range|copy-range|dedupe|reflink) '
 fixes=(
   "0001 $data;.*nodes=2.*append "
-  "0005 ^(wrong-xattr|wrong-permissions|kernel-.*ocfs2_validate_inode_block|fsck-);?.*(set-xattr|acl) .*(clone|clone-range|copy-range) "
+  "0005 ^(wrong-xattr|wrong-permissions|kernel-|fsck-).*(set-xattr|acl|preallocate) .*(clone|clone-range|copy-range) "
   '0006 ^wrong-xattr;[^;]*(; node. (set|remove)-xattr [^;]*)+$'
   '0007 ^fsck-XATTR_VALUE_LEN_INVALID;'
-  '0008'
+  '0008 ^kernel-.*ocfs2_cluster_unlock.*fail-reads'
   '0009 ^(stale|wrong)-[mc]time;.*(direct|aio|held)-write '
   '0010 ^(stale|wrong)-[mc]time;.*(clone|clone-range|copy-range) '
   '0011 ^(listing-|kernel-.*ocfs2_check_dir_entry).*nodes=2.* list '
@@ -33,7 +33,7 @@ fixes=(
   '0051 ^stale-ctime;.* link .* unlink '
   '0053 ^stale-data;.*(aio|held)-write .*(write|append) '
   '0052 ^stale-data;.*block=(512|1024|2048) .*direct-write '
-  '0054'
+  '0054 ^kernel-.*(Busy-inodes|generic_shutdown_super).*fail-reads'
   '0055 ^stale-data;.*(clone-range|copy-range) . source=[^ ]+ offset=[1-9]'
   "0056 ^lost-data;.*$clone.* punch "
   "0057 $data;.*(aio|held)-write .*(defragment|move-extents) "

@@ -17,7 +17,8 @@ struct FuzzBug {
   /// Whether the program fails on new nodes with the kernel under test, and with the kernel to compare with.
   /// Empty until it has run there.
   std::optional<bool> is_confirmed = {}, fails_on_reference = {};
-  std::string trace = {};  ///< the calls with their results, from the confirmation
+  std::string trace = {};                        ///< the calls with their results, from the confirmation
+  std::vector<std::string> other_symptoms = {};  ///< of the findings that were merged into this one
 };
 
 /// Writes steps.sh, bug.toml and report.txt into `dir`. `reference` describes the kernel to compare with.

@@ -12,6 +12,8 @@ FuzzCounters fuzz_in_case(Lab& lab, const FuzzCaseLimits& limits, FuzzSearchOpti
               .seconds = to_seconds(limits.host_time),
               .known = load_known_fuzz_bugs(default_known_fuzz_bugs_file())};
   options.on_progress = [&](const std::string& text) { lab.record().set_step(text); };
+  // Kernel reports become findings of the job, which tells the known ones apart.
+  lab.record().tolerate_reports("");
   LabFuzzTarget target(lab);
   run_fuzz_job(target, job, options);
   target.leave_clean_volume();

@@ -45,9 +45,11 @@ void FuzzState::absorb(const FuzzJob& job) {
       bug = bugs.insert(bugs.end(), {name, shrunk});
     } else {
       ++counters.hits[bug->name];
+      if (std::ranges::count(bug->other_symptoms, shrunk.finding.symptom) == 0 &&
+          shrunk.finding.symptom != bug->shrunk.finding.symptom)
+        bug->other_symptoms.push_back(shrunk.finding.symptom);
     }
-    if (shrunk.is_reproducible)
-      learned.push_back(describe_fuzz_bug(bug->name, shrunk.program, shrunk.symptoms));
+    std::ranges::copy(predicates_for(bug->name, shrunk), std::back_inserter(learned));
   }
 }
 
@@ -56,7 +58,9 @@ void FuzzState::save(const fs::path& run_dir) const {
       {"schema", kFuzzStateSchema}, {"settings", settings},           {"elapsed_seconds", elapsed_seconds},
       {"job_count", job_count},     {"counters", counters},           {"suspects", suspects},
       {"learned", learned},         {"bugs", nlohmann::json::array()}};
-  for (const FuzzBug& bug : bugs) all["bugs"].push_back({{"name", bug.name}, {"shrunk", bug.shrunk}});
+  for (const FuzzBug& bug : bugs)
+    all["bugs"].push_back(
+        {{"name", bug.name}, {"shrunk", bug.shrunk}, {"other_symptoms", bug.other_symptoms}});
   write_file(run_dir / kFuzzStateFile, json_text(all, 1) + "\n");
 }
 
@@ -77,7 +81,9 @@ FuzzState FuzzState::load(const fs::path& run_dir) {
                   {},
                   all.at("learned").get<std::vector<KnownFuzzBug>>()};
     for (const nlohmann::json& bug : all.at("bugs"))
-      out.bugs.push_back({bug.at("name").get<std::string>(), bug.at("shrunk").get<ShrunkFinding>()});
+      out.bugs.push_back({.name = bug.at("name").get<std::string>(),
+                          .shrunk = bug.at("shrunk").get<ShrunkFinding>(),
+                          .other_symptoms = bug.value("other_symptoms", std::vector<std::string>())});
     for (const fs::directory_entry& entry : fs::directory_iterator(run_dir / kFuzzTrialDir, ignored))
       if (const nlohmann::json trial = try_parse_json(read_file(entry.path())); trial.contains("job"))
         out.absorb(trial["job"].get<FuzzJob>());

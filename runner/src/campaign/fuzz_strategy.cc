@@ -23,8 +23,9 @@ namespace o2lab {
 
 namespace {
 
-/// New nodes cost a few seconds. A longer job would share what it has learned with the other labs too late.
-constexpr double kFuzzJobSeconds = 60;
+/// New nodes cost a few seconds, but only the end of a job shares its findings with the user and the other
+/// labs. Jobs therefore start short, while findings are frequent.
+constexpr double kMinJobSeconds = 60, kMaxJobSeconds = 240;
 constexpr int kMaxFailedTrialsInARow = 3;
 constexpr const char* kReferenceSuffix = "/reference";
 
@@ -118,7 +119,8 @@ std::optional<Trial> FuzzStrategy::next_trial(const Trial*) {
   for (const Task task : {Task::confirm, Task::compare})
     if (std::optional<Trial> trial = next_replay(task)) return trial;
   update_elapsed_time();
-  const double seconds = std::clamp(state_.settings.seconds - state_.elapsed_seconds, 0.0, kFuzzJobSeconds);
+  const double seconds = std::clamp(state_.settings.seconds - state_.elapsed_seconds, 0.0,
+                                    std::clamp(state_.elapsed_seconds / 4, kMinJobSeconds, kMaxJobSeconds));
   if (has_found_enough() || (seconds == 0 && state_.suspects.empty())) return std::nullopt;
   FuzzJob job = state_.next_job(options_.known, seconds);
   job.ends_at_finding = options_.ends_at_finding;
@@ -159,7 +161,7 @@ void FuzzStrategy::on_search_result(const nlohmann::json& output, CaseResult& re
   }
   result.add_metric("fuzz_programs", static_cast<double>(job.counters.programs));
   result.add_metric("fuzz_calls", static_cast<double>(job.counters.calls));
-  if (!output.value("finished", false)) return;
+  if (!output.value("finished", false) || result.failure == FailureClass::infra) return;
   // A node that has crashed is a finding of the job, which is reported under its own name.
   result.verdict = Verdict::pass;
   result.failure = FailureClass::none;
@@ -197,16 +199,20 @@ std::string FuzzStrategy::summary() const {
     const auto found = counters.successes.find(info_of(kind).name);
     return found == counters.successes.end() ? 0 : found->second;
   };
-  out += fmt::format("faults    {} kills, {} power cuts, {} held writes, {} programs with a disturber\n",
-                     count_of(Op::kill), count_of(Op::power_cut), count_of(Op::held_write),
-                     count_of(Op::disturb));
+  out += fmt::format(
+      "faults    {} kills, {} power cuts, {} held writes, {} programs with a disturber, {} with read errors\n",
+      count_of(Op::kill), count_of(Op::power_cut), count_of(Op::held_write), count_of(Op::disturb),
+      count_of(Op::fail_reads));
   std::vector<std::string> known;
   for (const auto& [bug, count] : counters.hits)
     if (std::ranges::count(options_.known, bug, &KnownFuzzBug::bug) > 0)
       known.push_back(fmt::format("{} ({})", bug, count));
   if (!known.empty()) out += fmt::format("known     {}\n", fmt::join(known, ", "));
-  for (const FuzzBug& bug : state_.bugs)
+  for (const FuzzBug& bug : state_.bugs) {
     out += fmt::format("finding   {}: {}\n", bug.name, status_of(bug, options_.reference_label));
+    for (const std::string& symptom : bug.other_symptoms)
+      out += fmt::format("          also seen as {}\n", symptom);
+  }
   if (!state_.suspects.empty()) out += fmt::format("unshrunk  {} more findings\n", state_.suspects.size());
   return out;
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The strategy of `o2lab fuzz`: workers search for a minute at a time, and each
+// The strategy of `o2lab fuzz`: workers search for some minutes at a time, and each
 // distinct finding runs again on new nodes and on the kernel to compare with.
 #pragma once
 

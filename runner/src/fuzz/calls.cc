@@ -32,7 +32,8 @@ bool commute_on_one_file(const FuzzOperation& a, const FuzzOperation& b) {
   if (sets_attribute(a.kind) && sets_attribute(b.kind))
     return a.kind == Op::set_xattr && b.kind == Op::set_xattr && a.offset != b.offset;
   if (a.has(kKeepsData) || b.has(kKeepsData)) return true;
-  if (a.kind == Op::append && b.kind == Op::append) return a.byte == b.byte && a.argument + b.argument == 0;
+  if (a.kind == Op::append && b.kind == Op::append)
+    return a.byte == b.byte && a.pieces * b.pieces == 1 && a.argument + b.argument == 0;
   if (!a.has(kRange) || !b.has(kRange) || a.has(kHasSource) || b.has(kHasSource)) return false;
   if (a.has(kReads) || b.has(kReads)) return a.has(kReads) && b.has(kReads);
   if (either(Op::mmap_write) && (a.has(kDirect) || b.has(kDirect))) return false;
@@ -59,9 +60,10 @@ class Expander {
       kinds_.insert(one.kind);
       used_files_ |= files_of(one);
       if (one.kind != Op::disturb && !one.has(kWholeLab)) working_nodes_.insert(last_node_ = one.node);
-      // Reading gigabytes of zeros would take minutes.
-      if (one.kind == Op::truncate && one.offset > kFuzzMapBytes) check_limit_ = 256 << 10;
+      if (one.kind == Op::truncate && one.offset > kFuzzMapBytes) huge_files_ |= files_of(one);
     }
+    if (huge_files_ != 0 && (uses(Op::link, Op::rename) || uses(Op::clone) || uses(Op::reflink)))
+      huge_files_ = used_files_;
   }
 
   std::vector<FuzzCall> expand() {
@@ -91,7 +93,12 @@ class Expander {
   bool uses(Op first, Op last) const { return kinds_.lower_bound(first) != kinds_.upper_bound(last); }
   bool uses(Op kind) const { return kinds_.contains(kind); }
   bool crashes() const { return uses(Op::power_cut, Op::kill); }
-  void emit(const FuzzOperation& operation, int group = 0) { calls_.push_back({operation, group}); }
+  void emit(FuzzOperation operation, int group = 0) {
+    // Reading gigabytes of zeros would take minutes.
+    if (operation.kind == Op::check)
+      operation.offset = (huge_files_ & files_of(operation)) != 0 ? 256 << 10 : kFuzzMapBytes;
+    calls_.push_back({operation, group});
+  }
   void enter_directory(int node) { emit({.node = node, .kind = Op::begin, .offset = directory_}); }
 
   bool commute(const FuzzOperation& a, const FuzzOperation& b) const {
@@ -114,9 +121,9 @@ class Expander {
     if (open_.erase({node, file}) > 0) emit({.node = node, .kind = Op::close, .file = file});
   }
 
-  void for_each_file(int node, Op kind, int64_t offset = 0) {
+  void for_each_file(int node, Op kind) {
     for (int file = 0; file < kFuzzFiles; ++file)
-      if ((used_files_ >> file & 1U) != 0) emit({.node = node, .kind = kind, .file = file, .offset = offset});
+      if ((used_files_ >> file & 1U) != 0) emit({.node = node, .kind = kind, .file = file});
   }
 
   void wait_for_aio() {
@@ -165,7 +172,6 @@ class Expander {
       if (in_flight_.size() == kMaxInFlight ||
           !std::ranges::all_of(in_flight_, [&](const FuzzOperation& write) { return commute(write, call); }))
         wait_for_aio();
-      if (call.kind == Op::check) call.offset = check_limit_;
       if (call.kind == Op::close) open_.erase({call.node, call.file});
       open_files(call, 0);
       emit(call);
@@ -206,16 +212,15 @@ class Expander {
       enter_directory(node);
     }
     const int checker = operation.kind == Op::kill ? operation.node % nodes_ + 1 : 1;
-    for_each_file(checker, Op::check, check_limit_);
+    for_each_file(checker, Op::check);
     if (uses(Op::default_acl)) emit({.node = checker, .kind = Op::default_acl});
     for (int node = 1; node <= nodes_; ++node) emit({.node = node, .kind = Op::syncfs});
   }
 
   void check_everything(int node) {
-    for_each_file(node, Op::check, check_limit_);
+    for_each_file(node, Op::check);
     for (int file = 0; file < kFuzzFiles && uses(Op::unlink, Op::rename); ++file)
-      if (open_.contains({node, file}))
-        emit({.node = node, .kind = Op::check, .file = file, .offset = check_limit_, .argument = 1});
+      if (open_.contains({node, file})) emit({.node = node, .kind = Op::check, .file = file, .argument = 1});
     // The first call finishes a listing that the program has left open.
     for (int64_t mode = uses(Op::list) ? 1 : 2; mode <= 2 && uses(Op::add_entry, Op::list); ++mode)
       emit({.node = node, .kind = Op::list, .length = kPageBytes, .argument = mode});
@@ -227,10 +232,9 @@ class Expander {
   const int nodes_;
   const int64_t directory_;
   std::set<Op> kinds_;
-  unsigned used_files_ = 0;
+  unsigned used_files_ = 0, huge_files_ = 0;
   std::set<int> working_nodes_, disturbers_;
   int last_node_ = 1;
-  int64_t check_limit_ = kFuzzMapBytes;
   std::set<std::pair<int, int>> open_;  ///< node and file
   std::vector<FuzzOperation> in_flight_;
   int groups_ = 0;
@@ -247,13 +251,14 @@ std::vector<FuzzCall> expand_program(const std::vector<FuzzOperation>& operation
 std::string executor_line(const FuzzCall& call) {
   const FuzzOperation& one = call.operation;
   return fmt::format("{} {} {} {} {} {} {} {}\n", info_of(one.kind).name, one.file, one.source, one.offset,
-                     one.length, one.argument, one.byte, call.text);
+                     one.length, one.argument, one.byte,
+                     one.pieces > 1 ? std::to_string(one.pieces) : call.text);
 }
 
 std::span<const FuzzCall> first_batch(std::span<const FuzzCall> calls) {
   const auto involves_lab = [](const FuzzCall& call) {
     const Op kind = call.operation.kind;
-    return kind == Op::held_write || kind == Op::power_cut || kind == Op::kill || kind == Op::mount ||
+    return kind == Op::held_write || (kind >= Op::fail_reads && kind <= Op::kill) || kind == Op::mount ||
            kind == Op::umount;
   };
   const FuzzCall& first = calls.front();

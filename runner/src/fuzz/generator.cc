@@ -2,13 +2,22 @@
 #include "fuzz/generator.h"
 
 #include <algorithm>
-#include <optional>
+
+#include "fuzz/file_sketch.h"
 
 namespace o2lab {
 
 namespace {
 
 using namespace op_trait;
+
+bool is_asynchronous(const FuzzOperation& one) {
+  return one.kind == Op::aio_write || one.kind == Op::held_write;
+}
+
+bool is_sync(const FuzzOperation& one) {
+  return one.kind == Op::fsync || one.kind == Op::syncfs || (one.writes_bytes() && one.argument != 0);
+}
 
 class ProgramGenerator {
  public:
@@ -18,26 +27,22 @@ class ProgramGenerator {
         mix_(mix),
         cluster_(volume.cluster),
         style_(draw_program_style(random, volume, mix)),
-        next_byte_(random.below(250)) {}
+        next_byte_(random.below(250)),
+        files_(volume) {}
 
   std::vector<FuzzOperation> generate() {
     if (volume_.nodes > 1 && style_.switch_percent == 0 && allows(Op::disturb))
       out_.push_back({.node = 2, .kind = Op::disturb});
-    while (std::ssize(out_) < style_.length) {
-      const bool follows_concurrent = !out_.empty() && out_.back().concurrent;
-      if (follows_concurrent || random_.percent(style_.switch_percent)) node_ = other_node();
-      FuzzOperation operation =
-          follows_concurrent && random_.one_in(2) ? counterpart_of(out_.back()) : draw();
-      operation.concurrent = !follows_concurrent && random_.percent(style_.concurrent_percent);
-      if (!operation_error(operation).empty()) continue;
-      add(operation);
-      if (operation.concurrent) continue;
-      if (operation.has(kNamesFile) && !operation.has(kReads) && random_.percent(style_.observe_percent))
-        observe(operation);
-      if (style_.crash && std::ssize(out_) > 1 && random_.one_in(3)) add_crash(operation);
+    // An entry of a directory index takes 16 bytes.
+    if (style_.has_many_entries)
+      out_.push_back(
+          {.kind = Op::add_entry, .offset = style_.first_entry + 50, .count = cluster_ / 15, .stride = 1});
+    if (mix_.has_disk_errors) {
+      add_operations(style_.length / 2);
+      out_.push_back({.node = other_node(), .kind = Op::fail_reads});
     }
-    if (style_.crash && crashes_ == 0) add_crash(out_.back());
-    if (!style_.crash) maybe_reload_inodes();
+    add_operations(style_.length);
+    style_.crash ? add_crashes() : maybe_reload_inodes();
     // fsck.ocfs2 aborts on a file that shares clusters with itself, and would then check nothing else.
     if (shares_within_file_ || random_.one_in(6)) out_.push_back({.kind = Op::remove_all});
     return std::move(out_);
@@ -46,12 +51,32 @@ class ProgramGenerator {
  private:
   bool allows(Op kind) const { return mix_.allows(kind, volume_); }
 
+  /// Adds about `count` operations. With `ends_at_sync`, none follows a call that promises durability.
+  void add_operations(int64_t count, bool ends_at_sync = false) {
+    for (const int64_t end = std::ssize(out_) + count; std::ssize(out_) < end;) {
+      const bool follows_concurrent = !out_.empty() && out_.back().concurrent;
+      if (follows_concurrent || (!ends_at_sync && random_.percent(style_.switch_percent)))
+        node_ = other_node();
+      FuzzOperation operation =
+          follows_concurrent && random_.one_in(2) ? counterpart_of(out_.back()) : draw();
+      operation.concurrent =
+          !follows_concurrent && !ends_at_sync && random_.percent(style_.concurrent_percent);
+      if (!operation_error(operation).empty()) continue;
+      add(operation);
+      if (ends_at_sync && is_sync(operation)) return;
+      if (!operation.concurrent && !ends_at_sync && operation.has(kNamesFile) && !operation.has(kReads) &&
+          random_.percent(style_.observe_percent))
+        observe(operation);
+    }
+  }
+
   int other_node() {
     return static_cast<int>((node_ + random_.below(volume_.nodes - 1)) % volume_.nodes + 1);
   }
 
   int64_t draw_byte() {
-    const int64_t byte = style_.has_few_bytes ? 1 + random_.below(2) : 1 + next_byte_++ % 250;
+    next_byte_ += style_.max_pieces;
+    const int64_t byte = style_.has_few_bytes ? 1 + random_.below(2) : 1 + next_byte_ % 247;
     return byte == kStaleByte ? byte + 1 : byte;
   }
 
@@ -79,7 +104,11 @@ class ProgramGenerator {
     const int64_t size = size_of(one.file), source_size = size_of(one.source);
     if (one.has(kRange)) one.offset = draw_offset(size);
     if ((one.kind == Op::mmap_write || one.has(kReads)) && size > 0 && !random_.one_in(4)) one.offset %= size;
+    // OCFS2 completes a direct write that extends the file before it returns.
+    const bool stays_in_file = is_asynchronous(one) && size >= kSectorBytes && !random_.one_in(6);
+    if (stays_in_file) one.offset %= size - kSectorBytes + 1;
     one.length = draw_length(one.offset, size);
+    if (stays_in_file) one.length = std::min(one.length, (size - one.offset) / kSectorBytes * kSectorBytes);
     if (one.has(kHasSource)) {
       one.argument = source_size > 0 ? draw_offset(source_size) % source_size : 0;
       if (one.kind == Op::dedupe && size > 0)
@@ -110,11 +139,11 @@ class ProgramGenerator {
   void draw_xattr(FuzzOperation& one) {
     one.offset = random_.below(style_.xattr_names);
     if (const std::vector<int64_t>& set = xattrs_.at(one.file);
-        !set.empty() && random_.percent(one.kind == Op::remove_xattr ? 90 : 30))
+        !set.empty() && random_.percent(one.kind == Op::remove_xattr ? 90 : 40))
       one.offset = set.at(random_.below(std::ssize(set)));
     if (one.kind == Op::set_xattr)
       one.length = random_.below(random_.one_in(4) ? 100 : style_.max_xattr_length);
-    if (style_.xattr_names > 8 && one.length < 6000 && random_.one_in(4)) {
+    if (style_.has_bulk_xattrs && one.length < 6000 && random_.one_in(4)) {
       one.count = 2 + random_.below(one.length < 300 && random_.one_in(8) ? 200 : 30);
       one.stride = 1;
     }
@@ -126,11 +155,12 @@ class ProgramGenerator {
       case Op::direct_write:
       case Op::append:
       case Op::direct_append:
-        one.argument = one.count < 30 && random_.one_in(style_.crash ? 3 : 16) ? 1 + random_.below(2) : 0;
+        one.argument = one.count < 30 && random_.one_in(style_.crash ? 5 : 16) ? 1 + random_.below(2) : 0;
         return;
       case Op::truncate:
         one.offset = draw_offset(size_of(one.file));
-        if (!volume_.has("nosparse") && !style_.crash && random_.one_in(30)) one.offset += int64_t{1} << 32;
+        if (!volume_.has("nosparse") && !style_.crash && random_.one_in(volume_.nodes > 1 ? 12 : 30))
+          one.offset += int64_t{1} << 32;
         return;
       case Op::defragment:
       case Op::move_extents:
@@ -191,7 +221,8 @@ class ProgramGenerator {
   FuzzOperation draw() {
     FuzzOperation one{.node = node_,
                       .kind = style_.operations.at(random_.below(std::ssize(style_.operations)))};
-    if (one.has(kNamesFile)) one.file = static_cast<int>(random_.below(style_.files));
+    if (one.has(kNamesFile))
+      one.file = random_.one_in(3) ? last_file_ : static_cast<int>(random_.below(style_.files));
     if (one.has(kHasSource)) {
       const bool is_same = one.has(kRange) && random_.one_in(style_.files > 1 ? 6 : 2);
       const int64_t files = std::max<int64_t>(style_.files, 2);
@@ -205,12 +236,19 @@ class ProgramGenerator {
                             one.kind != Op::tmpfile && one.kind != Op::open_handle;
     if (one.has(kHasSource) && size_of(one.source) == 0 && !random_.one_in(6))
       one = {.node = node_, .kind = Op::write, .file = one.source};
-    else if (((needs_data && size_of(one.file) == 0) || (needs_name && !sizes_.at(one.file))) &&
+    else if (((needs_data && size_of(one.file) == 0) || (needs_name && !files_.exists(one.file))) &&
              !random_.one_in(6))
       one = {.node = node_, .kind = Op::write, .file = one.file};
+    else if (is_asynchronous(one) && size_of(one.file) < kSectorBytes && !random_.one_in(6))
+      one = {.node = node_, .kind = random_.one_in(2) ? Op::write : Op::truncate, .file = one.file};
+    else if (one.kind == Op::open_handle && !saved_handles_.contains({node_, one.file}) &&
+             files_.exists(one.file))
+      one.kind = Op::save_handle;
     if (one.has(kRange) || one.kind == Op::append || one.kind == Op::direct_append) draw_range(one);
     if (const char* field = info_of(one.kind).fields[3]; field != nullptr && one.kind != Op::defragment)
       one.byte = draw_byte();
+    if (one.writes_bytes() && one.length > kSectorBytes && one.count == 1)
+      one.pieces = 1 + random_.below(style_.max_pieces);
     draw_arguments(one);
     return one;
   }
@@ -239,59 +277,72 @@ class ProgramGenerator {
   /// Otherwise the final checks would see only the cached inodes, directories and xattrs.
   void maybe_reload_inodes() {
     if (volume_.nodes > 1) {
-      if (allows(Op::remount) && random_.one_in(16)) out_.push_back({.kind = Op::remount, .argument = 1});
-    } else if (allows(Op::drop_caches) && random_.one_in(3)) {
-      for (int file = 0; file < style_.files; ++file) out_.push_back({.kind = Op::close, .file = file});
+      if (allows(Op::remount) && !mix_.has_disk_errors && random_.one_in(16))
+        out_.push_back({.kind = Op::remount, .argument = 1});
+    } else if (allows(Op::drop_caches) && random_.one_in(2)) {
+      for (int file = 0; file < kFuzzFiles; ++file)
+        if (files_.exists(file)) out_.push_back({.kind = Op::close, .file = file});
       out_.push_back({.kind = Op::drop_caches});
     }
   }
 
-  /// Most crashes follow a sync, because only then has the file system promised something.
-  void add_crash(FuzzOperation last) {
-    if (crashes_ == style_.max_crashes || (crashes_ > 0 && last.node != crashed_node_)) return;
-    ++crashes_;
-    crashed_node_ = last.node;
-    if (random_.one_in(4)) {
-      // This commits the journal, and with it the metadata of files whose data is not written yet.
-      const int other = (last.file + 1) % kFuzzFiles;
-      add({.node = last.node,
-           .kind = Op::append,
-           .file = other,
-           .length = 1,
-           .argument = 2,
-           .byte = draw_byte()});
-    } else if (last.has(kUsesDescriptor) && !random_.one_in(3)) {
-      out_.push_back({.node = last.node, .kind = Op::fsync, .file = last.file, .argument = random_.below(2)});
-    } else if (random_.one_in(2)) {
-      out_.push_back({.node = last.node, .kind = Op::syncfs});
-    }
-    if (style_.crash == Op::kill)
-      out_.push_back({.node = last.node, .kind = Op::kill});
-    else
+  /// What the program has built so far is synced, so that it must survive. A few operations precede each
+  /// crash, which comes at once if one of them syncs.
+  void add_crashes() {
+    out_.back().concurrent = false;
+    for (int node = 1; node <= volume_.nodes && !random_.one_in(5); ++node)
+      out_.push_back({.node = node, .kind = Op::syncfs});
+    const bool kills = style_.crash == Op::kill;
+    for (int64_t i = 0; i < style_.crashes; ++i) {
+      if (kills) add_work_for_recovery();
+      add_operations(1 + random_.below(3), true);
+      if (const FuzzOperation last = out_.back(); kills || !is_sync(last)) add_commit(last, kills);
       out_.push_back(
-          {.kind = Op::power_cut, .argument = volume_.has_barriers() ? random_.pick({0, 50, 100, 100}) : 0});
+          kills ? FuzzOperation{.node = node_, .kind = Op::kill}
+                : FuzzOperation{.kind = Op::power_cut,
+                                .argument = volume_.has_barriers() ? random_.pick({0, 50, 100, 100}) : 0});
+    }
   }
 
-  int64_t size_of(int file) const { return std::min(sizes_.at(file).value_or(0), 2 * kMaxRandomOffset); }
+  /// A kill is expensive, so the node dies with space that it has yet to free, or with an orphan.
+  void add_work_for_recovery() {
+    const int file = kFuzzFiles - 1;
+    add({.node = node_, .kind = Op::write, .file = file, .length = 2 * cluster_, .byte = draw_byte()});
+    add({.node = node_, .kind = Op::truncate, .file = file, .offset = random_.below(cluster_)});
+    if (random_.one_in(2))
+      add({.node = node_, .kind = Op::unlink, .file = file, .argument = random_.below(2)});
+  }
 
-  /// Appends the operation and estimates its effect, so that later operations aim at what exists.
+  void add_commit(const FuzzOperation& last, bool kills) {
+    if (kills || random_.one_in(2)) {
+      // This commits the journal, and with it the metadata of files whose data is not written yet.
+      const int other = last.file == 2 ? 0 : 2;
+      add({.node = node_, .kind = Op::append, .file = other, .length = 1, .byte = draw_byte()});
+      out_.push_back({.node = node_, .kind = Op::fsync, .file = other});
+    } else if (last.has(kUsesDescriptor) && !random_.one_in(4)) {
+      out_.push_back({.node = node_, .kind = Op::fsync, .file = last.file, .argument = random_.below(2)});
+    } else if (random_.one_in(2)) {
+      out_.push_back({.node = node_, .kind = Op::syncfs});
+    }
+  }
+
+  int64_t size_of(int file) const { return std::min(files_.size_of(file), 2 * kMaxRandomOffset); }
+
+  /// Appends the operation, after those that prepare it.
   void add(const FuzzOperation& one) {
-    std::optional<int64_t>& size = sizes_.at(one.file);
     const bool needs_free_name = one.kind == Op::link || one.kind == Op::reflink || one.kind == Op::tmpfile;
-    if (needs_free_name && size && !random_.one_in(8))
-      out_.push_back(
-          {.node = one.node, .kind = Op::unlink, .file = one.file, .argument = draw_argument(Op::unlink)});
+    const bool is_paired = !out_.empty() && out_.back().concurrent;
+    if (needs_free_name && files_.exists(one.file) && !random_.one_in(8))
+      add({.node = one.node, .kind = Op::unlink, .file = one.file, .argument = draw_argument(Op::unlink)});
+    if (style_.owner != 0 && one.has(kUsesDescriptor) && one.kind != Op::chown && !files_.exists(one.file) &&
+        !is_paired)
+      add({.node = one.node, .kind = Op::chown, .file = one.file, .offset = style_.owner});
     out_.push_back(one);
+    files_.apply(one);
+    if (one.has(kNamesFile) && one.file < style_.files) last_file_ = one.file;
     shares_within_file_ = shares_within_file_ || (one.has(kHasSource) && one.file == one.source);
-    if (one.has(kUsesDescriptor) && !size) size = 0;
-    if (one.kind == Op::set_xattr) xattrs_.at(one.file).push_back(one.offset);
-    if (one.kind == Op::unlink) size.reset();
-    if (one.has(kHasSource) && !one.has(kRange)) size = sizes_.at(one.source);
-    if (one.kind == Op::rename) sizes_.at(one.source).reset();
-    if (one.kind == Op::truncate || one.kind == Op::open_truncate) size = one.offset;
-    if (one.kind == Op::append || one.kind == Op::direct_append) size = size.value_or(0) + one.length;
-    if (one.has(kRange) && one.has(kWrites) && one.kind != Op::punch && one.kind != Op::mmap_write)
-      size = std::max(size.value_or(0), one.offset + (one.count - 1) * one.stride + one.length);
+    if (one.kind == Op::set_xattr) xattrs_.at(one.file).push_back(one.offset + random_.below(one.count));
+    if (one.kind == Op::save_handle) saved_handles_.insert({one.node, one.file});
   }
 
   FuzzRandom& random_;
@@ -302,12 +353,12 @@ class ProgramGenerator {
 
   std::vector<FuzzOperation> out_;
   int node_ = 1;
-  int crashes_ = 0;
-  int crashed_node_ = 0;  ///< a second recovery of the same slot finds what the first has left in the caches
+  int last_file_ = 0;
   int64_t next_byte_;
   bool shares_within_file_ = false;
-  std::array<std::optional<int64_t>, kFuzzFiles> sizes_;
+  FuzzFileSketch files_;
   std::array<std::vector<int64_t>, kFuzzFiles> xattrs_;
+  std::set<std::pair<int, int>> saved_handles_;  ///< node and file
 };
 
 }  // namespace

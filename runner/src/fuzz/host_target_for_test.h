@@ -68,7 +68,7 @@ class HostFuzzTarget : public FuzzTarget {
           exchange({{.node = node, .kind = Op::end}});
       // These calls would affect the whole host.
       const bool is_skipped = one.kind == Op::syncfs || one.kind == Op::drop_caches || one.kind == Op::fill ||
-                              one.kind == Op::power_cut || one.kind == Op::kill || one.kind == Op::mount ||
+                              (one.kind >= Op::fail_reads && one.kind <= Op::kill) || one.kind == Op::mount ||
                               one.kind == Op::umount;
       results.push_back(is_skipped ? FuzzCallResult() : exchange(call));
       // The following calls would run in the root directory.

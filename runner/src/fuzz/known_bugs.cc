@@ -11,6 +11,7 @@
 #include "base/strings.h"
 #include "bugs/symptom.h"
 #include "bugs/toml_entries.h"
+#include "fuzz/file_sketch.h"
 #include "stack/file_systems.h"
 
 namespace o2lab {
@@ -33,9 +34,23 @@ struct OperationPattern {
       : names(text.substr(0, text.find(' '))),
         settings(text.substr(std::min(text.size(), names.size() + 1))) {}
 
-  bool operator()(const FuzzOperation& one) const {
-    return is_among(names, info_of(one.kind).name) &&
-           (settings.empty() || Pattern(settings).find_first(text_of(one)));
+  /// Returns the program without the operations that match.
+  FuzzProgram removed_from(const FuzzProgram& program) const {
+    std::optional<Pattern> pattern;
+    FuzzProgram out{program.volume};
+    FuzzFileSketch files(program.volume);
+    for (const FuzzOperation& one : program.operations) {
+      if (is_among(names, info_of(one.kind).name)) {
+        if (settings.empty()) continue;
+        if (!pattern) pattern.emplace(settings);
+        if (pattern->find_first(
+                fmt::format("{} {}", text_of(one), fmt::join(files.circumstances_of(one), " "))))
+          continue;
+      }
+      files.apply(one);
+      out.operations.push_back(one);
+    }
+    return out;
   }
 
   std::string names, settings;
@@ -93,6 +108,8 @@ bool is_special(const FuzzOperation& operation) {
 /// Returns the operations that can stand in for `kind`, because they reach the same code.
 std::string equivalents_of(Op kind) {
   switch (kind) {
+    case Op::write:
+      return "write|uring-write|splice-write|direct-write|aio-write|held-write|fallocate|copy-range";
     case Op::direct_write:
     case Op::direct_append:
       return "direct-write|direct-append|aio-write|held-write";
@@ -103,7 +120,6 @@ std::string equivalents_of(Op kind) {
     case Op::copy_range:
       return "clone|clone-range|copy-range";
     case Op::defragment:
-    case Op::move_extents:
       return "defragment|move-extents";
     case Op::power_cut:
       return "power-cut|kill";
@@ -116,10 +132,15 @@ std::string equivalents_of(Op kind) {
 
 }  // namespace
 
-bool KnownFuzzBug::matches(const FuzzProgram& program, const FuzzFinding& finding) const {
+bool KnownFuzzBug::may_occur_in(const FuzzProgram& program) const {
   const auto is_in_program = [&](const std::string& pattern) {
-    return std::ranges::any_of(program.operations, OperationPattern(pattern));
+    return OperationPattern(pattern).removed_from(program).operations.size() < program.operations.size();
   };
+  return program.volume.file_system == file_system && has_all(volume, program.volume.properties()) &&
+         std::ranges::all_of(operations, is_in_program);
+}
+
+bool KnownFuzzBug::matches(const FuzzProgram& program, const FuzzFinding& finding) const {
   // A symptom alone would hide every other bug with that symptom. So a bug that needs only plain operations
   // is recognised only in programs that have no others.
   if (detail.empty() && volume.empty() && operations.empty() &&
@@ -127,14 +148,17 @@ bool KnownFuzzBug::matches(const FuzzProgram& program, const FuzzFinding& findin
     return false;
   // std::regex recurses for each character of a match.
   constexpr size_t kMaxDetailBytes = 2000;
-  return program.volume.file_system == file_system && has_all(volume, program.volume.properties()) &&
-         std::ranges::all_of(operations, is_in_program) && Pattern(symptom).match_whole(finding.symptom) &&
+  return may_occur_in(program) && Pattern(symptom).match_whole(finding.symptom) &&
          Pattern(detail).find_first(finding.detail.substr(0, kMaxDetailBytes));
 }
 
-FuzzProgram KnownFuzzBug::without_trigger(FuzzProgram program) const {
-  std::erase_if(program.operations, OperationPattern(operations.at(0)));
-  return program;
+bool KnownFuzzBug::is_costly() const {
+  return !operations.empty() && (symptom.starts_with("kernel-") || symptom.starts_with("node-failure") ||
+                                 contains(symptom, "-hangs"));
+}
+
+FuzzProgram KnownFuzzBug::without_trigger(const FuzzProgram& program) const {
+  return OperationPattern(operations.at(0)).removed_from(program);
 }
 
 bool KnownFuzzBug::is_failure_of_trigger(const FuzzFinding& finding) const {
@@ -165,15 +189,29 @@ KnownFuzzBug describe_fuzz_bug(const std::string& name, const FuzzProgram& progr
                    .symptom = fmt::format("{}", fmt::join(patterns, "|")),
                    .volume = {properties.begin(), properties.end()}};
   // Op lists the rarer operations last, and the rarest is the best guess for the trigger.
-  std::set<Op, std::greater<>> kinds;
-  for (const FuzzOperation& one : program.operations)
-    if (is_special(one)) kinds.insert(one.kind);
+  std::set<std::pair<Op, std::string>, std::greater<>> kinds;
+  FuzzFileSketch files(program.volume);
+  for (const FuzzOperation& one : program.operations) {
+    // The shrinker removes the other circumstances if it can, but does not choose the node of an operation.
+    std::vector<std::string> circumstances = files.circumstances_of(one);
+    std::erase(circumstances, kUsedElsewhere);
+    files.apply(one);
+    if (!circumstances.empty())
+      kinds.emplace(one.kind, fmt::format(" {}", fmt::join(circumstances, ".*")));
+    else if (is_special(one))
+      kinds.emplace(one.kind, "");
+  }
   // If the other operations make one call fail, they probably make more calls fail.
   if (kinds.size() > 1 && contains(symptoms.at(0), "-fails-"))
-    std::erase_if(kinds, [&](Op kind) { return failed_call_of(symptoms[0]) == info_of(kind).name; });
-  for (const Op kind : kinds)
-    if (std::ranges::count(out.operations, equivalents_of(kind)) == 0)
-      out.operations.push_back(equivalents_of(kind));
+    std::erase_if(kinds,
+                  [&](const auto& one) { return failed_call_of(symptoms[0]) == info_of(one.first).name; });
+  for (const auto& [kind, circumstances] : kinds) {
+    // A dedupe is a clone that compares first.
+    const std::string pattern =
+        (contains(circumstances, kPartialCluster) ? "clone-range|copy-range|dedupe" : equivalents_of(kind)) +
+        circumstances;
+    if (std::ranges::count(out.operations, pattern) == 0) out.operations.push_back(pattern);
+  }
   return out;
 }
 

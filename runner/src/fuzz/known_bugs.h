@@ -11,7 +11,7 @@ namespace o2lab {
 
 /// A predicate for one bug. cases/fuzz-known.toml documents the fields. In `volume` and `operations`, an
 /// element may list alternatives, as in "clone|reflink". An operation may be followed by a space and a
-/// regular expression for its settings.
+/// regular expression for its settings and circumstances (fuzz/file_sketch.h).
 struct KnownFuzzBug {
   std::string bug;
   std::string file_system;
@@ -20,9 +20,13 @@ struct KnownFuzzBug {
   std::vector<std::string> volume = {};
   std::vector<std::string> operations = {};
 
+  /// Returns whether the program has the volume and the operations of the bug.
+  bool may_occur_in(const FuzzProgram& program) const;
+  /// Returns whether each occurrence costs the volume or the nodes, and has a trigger that can be avoided.
+  bool is_costly() const;
   bool matches(const FuzzProgram& program, const FuzzFinding& finding) const;
   /// Returns the program without the first of `operations`. If that still fails, it shows another bug.
-  FuzzProgram without_trigger(FuzzProgram program) const;
+  FuzzProgram without_trigger(const FuzzProgram& program) const;
   /// Returns whether the symptom is the failure of the trigger itself, which no program without it can show.
   bool is_failure_of_trigger(const FuzzFinding& finding) const;
 };

@@ -61,8 +61,8 @@ std::string mount_arguments(const FuzzVolume& volume, const Topology& topology) 
 
 FuzzFinding finding_of_report(const CaseKernelReport& report) {
   static const Pattern number(R"(\b(0x)?[0-9][0-9a-f]*\b|\(device \w+\):? ?)"), other(R"([^A-Za-z0-9_]+)");
-  const std::string name = other.replace_all(number.replace_all(report.title.substr(0, 120), ""), "-");
-  return {"kernel-" + trimmed(name, "-"),
+  const std::string name = other.replace_all(number.replace_all(report.title.substr(0, 400), ""), "-");
+  return {"kernel-" + trimmed(name.substr(0, 100), "-"),
           fmt::format("node {}: {}\n{}", report.node, report.title, report.text)};
 }
 
@@ -106,12 +106,14 @@ std::vector<FuzzFinding> LabFuzzTarget::watch(const std::function<void(std::vect
   }
   CaseResult so_far;
   lab_.record().copy_to(so_far);
-  const std::span<const CaseKernelReport> reports = std::span(so_far.kernel_reports).subspan(seen_reports_);
-  seen_reports_ += reports.size();
-  // After a file system error, a new volume is enough. Most other reports are printed only once per boot.
-  for (const CaseKernelReport& report : reports)
-    is_usable_ =
-        is_usable_ && report.kind == name_of(ReportKind::ocfs2_error) && !lab_.record().interrupt_error();
+  std::vector<CaseKernelReport> reports;
+  for (const CaseKernelReport& report : std::span(so_far.kernel_reports).subspan(seen_reports_)) {
+    // After a file system error, a new volume is enough. Most other reports are printed only once per boot.
+    const bool is_fs_error = report.kind == name_of(ReportKind::ocfs2_error);
+    is_usable_ = is_usable_ && is_fs_error && !lab_.record().interrupt_error();
+    if (!is_fs_error || !has_failed_reads_) reports.push_back(report);
+  }
+  seen_reports_ = so_far.kernel_reports.size();
   if (!reports.empty())
     found.insert(found.begin(), finding_of_report(reports.front()));
   else if (failure)
@@ -160,6 +162,7 @@ FuzzCallResult LabFuzzTarget::call(const FuzzOperation& operation, std::vector<F
        kind == Op::mount ? mount_arguments(volume_, lab_.topology()) : o2cb_script::device(kFuzzDisk)});
   if (result.error != 0) findings.push_back(failed_call_finding(operation, result.error));
   if (result.error == 0 && kind == Op::mount) mounted_nodes_.insert(operation.node);
+  if (kind == Op::umount) read_faults_.erase(operation.node);
   if (kind == Op::umount && result.error == 0) mounted_nodes_.erase(operation.node);
   if (kind == Op::umount && result.error != 0) is_usable_ = false;
   return result;
@@ -175,7 +178,7 @@ std::vector<FuzzFinding> LabFuzzTarget::start_volume(const FuzzVolume& volume) {
     fail(ErrorKind::input, "the program needs `# Fs: {}` and `# Nodes: {}`", volume.file_system,
          volume.nodes);
   volume_ = volume;
-  has_crashed_ = false;
+  has_crashed_ = has_failed_reads_ = false;
   return watch([&](std::vector<FuzzFinding>& findings) {
     if (const std::string error = format_error(volume); !error.empty())
       findings.push_back({"mkfs-fails", error});
@@ -197,6 +200,9 @@ std::vector<FuzzFinding> LabFuzzTarget::run(std::span<const FuzzCall> calls,
       } else if (first.kind == Op::power_cut || first.kind == Op::kill) {
         has_crashed_ = true;
         first.kind == Op::kill ? kill_node(first.node) : cut_power(first.argument, findings);
+        results.emplace_back();
+      } else if (first.kind == Op::fail_reads) {
+        fail_reads(first.node);
         results.emplace_back();
       } else {
         executors_.run(batch, results);
@@ -225,7 +231,17 @@ void LabFuzzTarget::cut_power(int64_t lose_percent, std::vector<FuzzFinding>& fi
   if (unmount_all(findings)) crashed.restore(disk());
 }
 
+void LabFuzzTarget::fail_reads(int node) {
+  if (read_faults_.contains(node)) return;
+  has_failed_reads_ = true;
+  lab_.record().expect_io_errors(node);
+  DiskPath& path = lab_.cluster().path(node, kFuzzDisk);
+  const int rule = path.set({.action = DiskRule::Action::eio, .writes = false}, "all");
+  read_faults_.try_emplace(node, [&path, rule] { path.clear(rule); });
+}
+
 void LabFuzzTarget::kill_node(int number) {
+  read_faults_.erase(number);
   Node& victim = lab_.node(number);
   lab_.kill(victim);
   executors_.drop(number);
@@ -265,21 +281,37 @@ void LabFuzzTarget::check_with_fsck(std::vector<FuzzFinding>& findings) {
 }
 
 /// Inline data, xattrs and shared clusters make the bytes of a file hard to predict. So the bytes are
-/// compared only after all files have been removed.
+/// compared only after all files have been removed but one that is open. Without that one, too low a usage
+/// would go unnoticed, because the kernel does not count below zero.
 void LabFuzzTarget::check_quotas(std::vector<FuzzFinding>& findings) {
-  for (const bool is_empty : {false, true}) {
-    if (call({.kind = Op::mount}, findings).error != 0) return;
-    for (const int64_t user : {kFuzzTestUser, kFuzzTestUser + 1}) {
-      const FuzzCallResult quota = call({.kind = Op::quota, .offset = user}, findings);
-      if (quota.error == 0 && findings.empty() &&
-          (quota.values.at(0) != quota.values.at(2) || (is_empty && quota.values.at(1) != 0)))
-        findings.push_back(
-            {"wrong-quota", fmt::format("user {} owns {} files, but is charged for {} files and {} bytes",
-                                        user, quota.values[2], quota.values[0], quota.values[1])});
-    }
-    if (!is_empty) call({.kind = Op::empty_volume}, findings);
-    if (!unmount_all(findings)) return;
+  if (call({.kind = Op::mount}, findings).error != 0) return;
+  const int64_t bytes = std::max<int64_t>(volume_.cluster, 2 * kPageBytes);
+  const auto check = [&](int user, bool is_emptied) {
+    const FuzzCallResult quota = call({.kind = Op::quota, .offset = kFuzzTestUser + user}, findings);
+    if (!findings.empty()) return;
+    const int64_t files = is_emptied ? 1 : quota.values.at(2);
+    if (quota.values.at(0) != files || (is_emptied && quota.values.at(1) != bytes))
+      findings.push_back(
+          {"wrong-quota",
+           fmt::format("user {} owns {} files{}, but is charged for {} files and {} bytes",
+                       kFuzzTestUser + user, files, is_emptied ? fmt::format(" with {} bytes", bytes) : "",
+                       quota.values[0], quota.values[1])});
+  };
+  for (const int user : {0, 1}) check(user, false);
+  // The volume may be full, and then cannot be checked further.
+  std::vector<FuzzFinding> failures;
+  call({.kind = Op::begin, .argument = 1}, failures);
+  for (int user = 0; user <= 1 && failures.empty(); ++user) {
+    call({.kind = Op::open, .file = user}, failures);
+    call({.kind = Op::chown, .file = user, .offset = kFuzzTestUser + user}, failures);
+    if (call({.kind = Op::write, .file = user, .length = bytes, .byte = 1}, failures).values.at(0) != bytes)
+      failures.emplace_back();
   }
+  if (failures.empty()) {
+    call({.kind = Op::empty_volume}, findings);
+    for (const int user : {0, 1}) check(user, true);
+  }
+  unmount_all(findings);
 }
 
 void LabFuzzTarget::drain_consoles() {

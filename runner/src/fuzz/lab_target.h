@@ -45,6 +45,8 @@ class LabFuzzTarget : public FuzzTarget {
   /// Returns false if a node has failed to unmount.
   bool unmount_all(std::vector<FuzzFinding>& findings);
   void cut_power(int64_t lose_percent, std::vector<FuzzFinding>& findings);
+  /// The fault lasts until the node has unmounted the volume.
+  void fail_reads(int node);
   void kill_node(int number);
   void check_with_fsck(std::vector<FuzzFinding>& findings);
   void check_quotas(std::vector<FuzzFinding>& findings);
@@ -58,6 +60,8 @@ class LabFuzzTarget : public FuzzTarget {
   DiskSnapshot empty_volume_;
   std::set<int> mounted_nodes_;
   bool has_crashed_ = false;  ///< a program has crashed a node or the power on this volume
+  bool has_failed_reads_ = false;
+  std::map<int, Undo> read_faults_;  ///< by node
   size_t seen_reports_ = 0;
   int64_t mark_count_ = 0;
   bool is_usable_ = true;

@@ -49,6 +49,8 @@ std::vector<FuzzFinding> judge_trace(std::span<const FuzzCall> calls, std::span<
     first = last;
   }
   for (const size_t i : order) {
+    // From then on any call may fail or take partial effect. Only the kernel's survival is checked.
+    if (calls[i].operation.kind == Op::fail_reads) break;
     model.apply(calls[i], results[i]);
     // Without its directory or its volume, every later call fails too.
     const Op kind = calls[i].operation.kind;

@@ -26,6 +26,19 @@ std::vector<ByteRun> runs_moved_to(int64_t offset, std::vector<ByteRun> runs) {
   return runs;
 }
 
+/// Returns the first `written` bytes of a write that has started at `offset`. This must match
+/// fill_write_data() in images/workload/calls_data.c.
+std::vector<ByteRun> runs_of_write(const FuzzOperation& call, int64_t offset, int64_t written) {
+  std::vector<ByteRun> out;
+  for (int64_t piece = 0; piece < call.pieces; ++piece) {
+    const int64_t byte = (call.byte + piece) % 256;
+    const int64_t start = call.length * piece / call.pieces;
+    const int64_t end = std::min(written, call.length * (piece + 1) / call.pieces);
+    if (start < end) out.push_back({offset + start, offset + end, byte == kStaleByte ? 0xff : byte});
+  }
+  return out;
+}
+
 }  // namespace
 
 void FuzzModel::apply_open_file_call(ModelInode& inode, ModelInode& source) {
@@ -93,8 +106,9 @@ void FuzzModel::apply_write(ModelInode& inode) {
     if (!is_concurrent_ && inode.data_is_known && seen_size != inode.size())
       report(FuzzFinding{"wrong-size", fmt::format("the size is {}, expected {}", seen_size, inode.size())},
              inode);
-    return inode.write(call_.node,
-                       {call_.offset, std::min(call_.offset + call_.length, seen_size), call_.byte});
+    for (const ByteRun& run : runs_of_write(call_, call_.offset, seen_size - call_.offset))
+      inode.write(call_.node, run);
+    return;
   }
   if (call_.has(op_trait::kDirect) && call_.offset > inode.size()) has_written_directly_past_eof_ = true;
   const bool may_be_unaligned =
@@ -110,13 +124,13 @@ void FuzzModel::apply_write(ModelInode& inode) {
     inode.data_is_known = false;
   }
   const int64_t offset = call_.has(op_trait::kRange) ? call_.offset : inode.size();
-  const ByteRun run{offset, offset + written, call_.byte};
-  inode.write(call_.node, run);
+  const std::vector<ByteRun> runs = runs_of_write(call_, offset, written);
+  for (const ByteRun& run : runs) inode.write(call_.node, run);
   // GFS2 deliberately leaves the times alone, so that direct writes need only a shared glock.
   const TimeChange change = must_if(direct_writes_set_times_ || !call_.has(op_trait::kDirect));
   touch(inode, change, change);
   if (call_.argument == 0) return;
-  inode.sync_range(run);
+  for (const ByteRun& run : runs) inode.sync_range(run);
   sync_creation(inode);
 }
 
@@ -160,8 +174,10 @@ void FuzzModel::apply_attribute_call(ModelInode& inode) {
     case Op::set_xattr:
       // File systems limit the size of a value, and of all xattrs of a file.
       if (!succeeded(immutable, {ENOSPC, E2BIG, ERANGE})) return inode.forget_xattr(call_.offset);
-      inode.set_xattr(call_.node, call_.offset, std::pair(call_.length, call_.length > 0 ? call_.byte : 0));
-      return touch(inode, none, must);
+      // ext4 does nothing if the value is the same.
+      return touch(inode, none,
+                   must_if(inode.set_xattr(call_.node, call_.offset,
+                                           std::pair(call_.length, call_.length > 0 ? call_.byte : 0))));
     case Op::remove_xattr: {
       const std::optional<bool> exists = inode.has_xattr(call_.offset);
       if (!succeeded(immutable != 0 ? kAnyError : exists == false ? ENODATA : 0, {exists ? 0 : ENODATA}))

@@ -165,7 +165,10 @@ void ModelInode::set_permissions(int node, const ModelPermissions& permissions) 
   attribute_writers_.insert(node);
 }
 
-void ModelInode::set_xattr(int node, int64_t index, std::optional<std::pair<int64_t, int64_t>> value) {
+bool ModelInode::set_xattr(int node, int64_t index, std::optional<std::pair<int64_t, int64_t>> value) {
+  const auto old = xattrs_.find(index);
+  const bool changes =
+      !unknown_xattrs_.contains(index) && (old == xattrs_.end() ? value.has_value() : value != old->second);
   if (value)
     xattrs_[index] = *value;
   else
@@ -173,9 +176,11 @@ void ModelInode::set_xattr(int node, int64_t index, std::optional<std::pair<int6
   unknown_xattrs_.erase(index);
   unsynced_xattrs_.insert(index);
   attribute_writers_.insert(node);
+  return changes;
 }
 
 void ModelInode::touch(TimeChange mtime_change, TimeChange ctime_change, int64_t started_ns) {
+  if (mtime_change == TimeChange::must && ctime_change == TimeChange::must) times_are_known = true;
   if (mtime_change != TimeChange::none) mtime = {{}, mtime_change == TimeChange::must ? started_ns : 0};
   if (ctime_change != TimeChange::none) ctime = {{}, ctime_change == TimeChange::must ? started_ns : 0};
 }

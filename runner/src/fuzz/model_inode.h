@@ -71,8 +71,8 @@ class ModelInode {
   void write(int node, const ByteRun& run);
   void resize(int node, int64_t size);
   void set_permissions(int node, const ModelPermissions& permissions);
-  /// Removes the xattr if `value` is empty.
-  void set_xattr(int node, int64_t index, std::optional<std::pair<int64_t, int64_t>> value);
+  /// Removes the xattr if `value` is empty. Returns whether that is certainly a change.
+  bool set_xattr(int node, int64_t index, std::optional<std::pair<int64_t, int64_t>> value);
   void forget_xattr(int64_t index) { unknown_xattrs_.insert(index); }
   void touch(TimeChange mtime_change, TimeChange ctime_change, int64_t started_ns);
 

@@ -76,6 +76,21 @@ TEST(FuzzModel, CatchesWrongData) {
               ElementsAre("data-in-hole"));
 }
 
+TEST(FuzzModel, CatchesDataThatHasMovedWithinAWrite) {
+  const std::string program =
+      "node1 write a offset=0 length=31 byte=0x6e pieces=3\nnode2 read a offset=0 length=99\n";
+  EXPECT_THAT(symptoms_of(program, Op::read, set_result(0, {31, 10, 0x6e, 10, 0xff, 11, 0x70})), IsEmpty());
+  EXPECT_THAT(symptoms_of(program, Op::read, set_result(0, {31, 11, 0x6e, 10, 0xff, 10, 0x70})),
+              ElementsAre("wrong-data"));
+}
+
+TEST(FuzzModel, JudgesOnlyTheCallsBeforeADiskError) {
+  const std::string program =
+      "node1 write a offset=0 length=9 byte=1\nnode1 fail-reads\nnode1 read a offset=0 length=9\n";
+  EXPECT_THAT(symptoms_of(program, Op::read, set_result(EIO)), IsEmpty());
+  EXPECT_THAT(symptoms_of(program, Op::write, set_result(EIO)), ElementsAre("write-fails-EIO"));
+}
+
 TEST(FuzzModel, CatchesWrongAttributes) {
   const std::string program = "node1 set-mtime a seconds=5\nnode1 chmod a mode=600\nnode2 stat a\n";
   EXPECT_THAT(symptoms_of(program, Op::stat, set_value(0, 1)), ElementsAre("wrong-size"));

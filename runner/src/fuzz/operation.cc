@@ -96,6 +96,7 @@ constexpr FuzzOperationInfo kFuzzOperations[] = {
     {Op::move_extents, "move-extents", 3, kAttribute, {"offset", "length", "goal"}},
     {Op::fill, "fill", 1, 0, {nullptr, "free", "in-pieces-of"}},
     {Op::disturb, "disturb", 0, 0},
+    {Op::fail_reads, "fail-reads", 0, 0},
     {Op::power_cut, "power-cut", 0, kWholeLab, only_argument("lose-percent")},
     {Op::kill, "kill", 0, 0},
     {Op::remove_all, "remove-all", 0, kWholeLab},
@@ -160,6 +161,8 @@ void parse_setting(const std::string& word, FuzzOperation& operation) {
     }
   if (name == "source" && operation.has(kHasSource))
     operation.source = position_in(kFuzzFileNames, value);
+  else if (name == "pieces" && operation.writes_bytes())
+    operation.pieces = parse_field(name, value);
   else if (name == "count")
     operation.count = parse_field(name, value);
   else if (name == "stride")
@@ -199,6 +202,7 @@ std::string text_of(const FuzzOperation& operation) {
     if (value != 0 || i < 2 || name == "from" || name == "from-dir" || name == "mode")
       out += fmt::format(" {}={}", name, field_text(name, value));
   }
+  if (operation.pieces > 1) out += fmt::format(" pieces={}", operation.pieces);
   if (operation.count > 1) out += fmt::format(" count={} stride={}", operation.count, operation.stride);
   return operation.concurrent ? out + " &" : out;
 }
@@ -231,6 +235,7 @@ std::string operation_error(const FuzzOperation& operation) {
   if (operation.node < 1 || operation.node > kMaxFuzzNodes)
     return fmt::format("the node must be node1 to node{}", kMaxFuzzNodes);
   if (operation.count < 1 || operation.count > 4000) return "count must be 1 to 4000";
+  if (operation.pieces < 1 || operation.pieces > 64) return "pieces must be 1 to 64";
   if (operation.count > 1 && (operation.stride == 0 || !(operation.has(kRange) || is_indexed)))
     return "count needs a stride, and an operation with a range or an index";
   const bool is_splice = kind == Op::splice_write || kind == Op::splice_read;

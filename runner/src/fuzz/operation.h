@@ -23,7 +23,7 @@ enum class Op {
   unlink, link, rename, tmpfile, save_handle, open_handle, symlink, readlink,
   mkdir, rmdir, rename_dir, add_entry, remove_entry, list,
   copy_range, clone, clone_range, dedupe, reflink, defragment, move_extents,
-  fill, disturb, power_cut, kill, remove_all, next_program,
+  fill, disturb, fail_reads, power_cut, kill, remove_all, next_program,
   // Only expand_program() and the targets make these.
   open, aio_wait, check_dirs, stop_disturbing, begin, end, mount, umount, mark, quota, empty_volume,
   // clang-format on
@@ -83,6 +83,9 @@ struct FuzzOperation {
   int64_t length = 0;
   int64_t argument = 0;
   int64_t byte = 0;
+  /// A write consists of this many equal parts. The byte increases from part to part, so that data is noticed
+  /// that has moved within the write.
+  int64_t pieces = 1;
   /// A bulk step runs `count` times and adds `stride` to the offset each time.
   int64_t count = 1;
   int64_t stride = 0;
@@ -90,6 +93,7 @@ struct FuzzOperation {
   bool concurrent = false;
 
   bool has(unsigned trait) const { return (info_of(kind).traits & trait) != 0; }
+  bool writes_bytes() const { return has(op_trait::kWrites) && info_of(kind).fields[3] != nullptr; }
   bool operator==(const FuzzOperation&) const = default;
 };
 

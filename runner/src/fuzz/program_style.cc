@@ -26,7 +26,7 @@ const std::vector<OperationGroup>& operation_groups() {
       // Xattrs and inline data, which share the inode block
       {4, 1, {write, acl, set_xattr, remove_xattr, clone, reflink}},
       // Timestamps
-      {2, 1, {write, stat, truncate, direct_write, set_mtime, unlink, link, clone, clone_range}},
+      {3, 1, {stat, truncate, direct_write, set_mtime, unlink, link, clone, clone_range}},
       // Permissions
       {1, 3, {stat, chmod, chown, acl, default_acl, access, immutable}},
       // Locks
@@ -51,9 +51,9 @@ const OperationGroup& draw_operation_group(FuzzRandom& random, const FuzzVolume&
 }
 
 /// Most programs take one or two groups and a few other operations. The rest take any operations.
-std::set<Op> draw_operation_set(FuzzRandom& random, const FuzzVolume& volume) {
+std::set<Op> draw_operation_set(FuzzRandom& random, const FuzzVolume& volume, const FuzzMix& mix) {
   std::set<Op> out;
-  const int64_t groups = random.pick({0, 0, 0, 1, 1, 1, 1, 1, 1, 2});
+  const int64_t groups = mix.has_disk_errors ? 4 : random.pick({0, 0, 1, 1, 1, 1, 1, 1, 1, 2});
   for (int64_t i = 0; i < groups; ++i) {
     const std::vector<Op>& kinds = draw_operation_group(random, volume).kinds;
     for (const Op kind : kinds)
@@ -64,7 +64,8 @@ std::set<Op> draw_operation_set(FuzzRandom& random, const FuzzVolume& volume) {
     const Op kind = info.kind;
     // These operations do nothing useful without the rest of their group.
     if (info.weight == 0 || (kind >= Op::save_handle && kind <= Op::list)) continue;
-    const bool is_slow = kind == Op::remount || kind == Op::drop_caches || kind == Op::fill;
+    if (kind == Op::remount && mix.has_disk_errors) continue;
+    const bool is_slow = kind == Op::remount || kind == Op::drop_caches;
     if (random.percent(kind == Op::write && groups == 0 ? 75 : is_slow ? percent / 6 : percent))
       out.insert(kind);
   }
@@ -75,11 +76,14 @@ void draw_crashes(FuzzRandom& random, const FuzzVolume& volume, const FuzzMix& m
   // A power cut costs a mount, which is slow on GFS2. A kill costs a boot.
   const Op kind = volume.nodes == 1 ? Op::power_cut : Op::kill;
   const bool has_weak_promises = volume.has("barrier=1") || volume.has("data=writeback");
-  const int64_t one_in = kind == Op::kill ? 60 : volume.is_ocfs2() && has_weak_promises ? 6 : 24;
-  if (!mix.allows(kind, volume) || !random.one_in(one_in)) return;
+  const int64_t one_in = kind == Op::kill                         ? (volume.has("usrquota") ? 25 : 80)
+                         : volume.is_ocfs2() && has_weak_promises ? 5
+                                                                  : 24;
+  if (mix.has_disk_errors || !mix.allows(kind, volume) || !random.one_in(one_in)) return;
   style.crash = kind;
-  style.max_crashes = kind == Op::kill ? random.pick({1, 2}) : 3;
-  style.length = random.pick({6, 10, 16});
+  // A second recovery of the same slot finds what the first has left on the disk and in the caches.
+  style.crashes = kind == Op::kill ? 2 : random.pick({1, 2, 3});
+  style.length = random.pick({3, 6, 10});
 }
 
 }  // namespace
@@ -93,6 +97,8 @@ bool FuzzMix::allows(Op kind, const FuzzVolume& volume) const {
       return volume.is_ocfs2();
     case Op::fill:  // without unwritten extents, filling the volume means writing all of it
       return volume.is_ocfs2() && !volume.has("nounwritten");
+    case Op::fail_reads:  // a node on its own has nearly everything in its caches
+      return volume.is_ocfs2() && volume.nodes > 1;
     case Op::journal_data:
     case Op::fcntl_lock:  // o2cb has no cluster-wide fcntl locks
       return !volume.is_ocfs2();
@@ -108,9 +114,9 @@ FuzzVolume draw_fuzz_volume(FuzzRandom& random, const std::string& file_system) 
   };
   // A node that has the volume for itself is several times faster, because no lock request crosses the
   // network.
-  out.nodes = random.percent(30) ? 2 : 1;
+  out.nodes = random.percent(40) ? 2 : 1;
   out.block = random.pick({512, 1024, 1024, 2048, 4096, 4096, 4096});
-  maybe(out.options, 4, "data=writeback");
+  maybe(out.options, 3, "data=writeback");
   if (!out.is_ocfs2()) {
     maybe(out.options, 3, "rgrplvb");
     maybe(out.options, 4, "quota=account");
@@ -120,14 +126,18 @@ FuzzVolume draw_fuzz_volume(FuzzRandom& random, const std::string& file_system) 
   out.cluster = random.pick(
       {4096, 4096, 4096, 4096, 8192, 8192, 16384, 32768, 65536, 65536, random.one_in(2) ? 1 << 20 : 1 << 17});
   if (random.one_in(12))
-    out.features = {"nosparse", "nounwritten", "norefcount"};
+    out.features = {"nosparse", "nounwritten"};
   else
-    maybe(out.features, 10, "nounwritten");
+    maybe(out.features, 12, "nounwritten");
+  if (out.has("nosparse")) maybe(out.features, 2, "norefcount");
   maybe(out.features, 4, "noinline-data");
   maybe(out.features, 5, "metaecc");
   maybe(out.features, 4, "noindexed-dirs");
   maybe(out.features, 6, "noappend-dio");
-  maybe(out.features, 6, "usrquota");
+  maybe(out.features, 4, "usrquota");
+  // mkfs.ocfs2 damages the quota files of a volume without inline data.
+  if (out.has("usrquota")) std::erase(out.features, "noinline-data");
+  if (out.has("usrquota")) maybe(out.features, 2, "grpquota");
   maybe(out.options, 4, "barrier=1");
   maybe(out.options, 4, "resv_level=0");
   maybe(out.options, 5, "localalloc=0");
@@ -137,7 +147,7 @@ FuzzVolume draw_fuzz_volume(FuzzRandom& random, const std::string& file_system) 
 
 FuzzProgramStyle draw_program_style(FuzzRandom& random, const FuzzVolume& volume, const FuzzMix& mix) {
   FuzzProgramStyle out;
-  for (const Op kind : draw_operation_set(random, volume))
+  for (const Op kind : draw_operation_set(random, volume, mix))
     if (mix.allows(kind, volume))
       out.operations.insert(out.operations.end(), static_cast<size_t>(info_of(kind).weight), kind);
   if (out.operations.empty()) out.operations = {Op::write, Op::truncate};
@@ -153,11 +163,18 @@ FuzzProgramStyle draw_program_style(FuzzRandom& random, const FuzzVolume& volume
   out.xattr_names = random.pick({2, 8, 60, 60});
   out.first_entry = 1000 * random.below(4);
   out.has_few_bytes = random.one_in(4);
+  out.max_pieces = out.has_few_bytes ? 1 : random.pick({1, 8, 8});
+  out.has_bulk_xattrs = out.xattr_names > 8 && random.one_in(2);
+  out.has_many_entries =
+      std::ranges::count(out.operations, Op::add_entry) > 0 && cluster <= 8192 && random.one_in(3);
+  if (volume.has("usrquota") && mix.allows(Op::chown, volume))
+    out.owner = random.pick({0, kFuzzTestUser, kFuzzTestUser, kFuzzTestUser + 1});
   if (volume.nodes > 1) {
-    out.switch_percent = random.pick({0, 10, 25, 40, 40, 40});
+    out.switch_percent = random.pick({0, 10, 25, 25, 40, 40, 40, 60});
     out.observe_percent = out.switch_percent == 0 ? 0 : random.pick({0, 0, 15, 50});
   }
   out.concurrent_percent = mix.concurrency && out.switch_percent > 0 ? random.pick({0, 0, 30}) : 0;
+  if (mix.has_disk_errors) out.length = 60, out.switch_percent = 40;
   draw_crashes(random, volume, mix, out);
   return out;
 }

@@ -55,6 +55,8 @@ TEST(FuzzProgram, MistakesNameTheLineAndTheRemedy) {
   EXPECT_THAT(error_of(head + "node1 read a size=1"), HasSubstr("no setting \"size\""));
   EXPECT_THAT(error_of(head + "node1 direct-read a length=100"), HasSubstr("multiples of 512"));
   EXPECT_THAT(error_of(head + "node1 write a length=1 byte=0x6f"), HasSubstr("stale data"));
+  EXPECT_THAT(error_of(head + "node1 write a length=1 pieces=0"), HasSubstr("pieces must be 1 to 64"));
+  EXPECT_THAT(error_of(head + "node1 read a length=1 pieces=2"), HasSubstr("no setting \"pieces\""));
   EXPECT_THAT(error_of(head + "power-cut lose-percent=50"), HasSubstr("barrier=1"));
 }
 

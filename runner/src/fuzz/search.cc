@@ -27,16 +27,17 @@ bool is_confined_to_program(const FuzzSuspect& suspect) {
          !contains(symptom, "mount") && !symptom.starts_with("mkfs");
 }
 
-/// A new directory on a used volume saves most of the time of a candidate, but the stale data may be used up.
+/// A new directory on a used volume saves most of the time of a candidate.
 Isolation isolation_for(const FuzzSuspect& suspect) {
-  return is_confined_to_program(suspect) && !suspect.finding.symptom.starts_with("stale-data")
-             ? Isolation::same_volume
-             : Isolation::new_volume;
+  return is_confined_to_program(suspect) ? Isolation::same_volume : Isolation::new_volume;
 }
 
 /// Which call hangs depends on timing, and on the operations that the shrinker has removed.
 bool shows_suspect(const FuzzFinding& finding, const FuzzSuspect& suspect) {
   const std::string& symptom = suspect.finding.symptom;
+  // A cluster that is used again has other old data than the pattern.
+  if (symptom == "stale-data" && finding.symptom == "wrong-data" && contains(finding.detail, "expected 0x00"))
+    return true;
   return finding.symptom == symptom || (finding.symptom.ends_with("-hangs") && symptom.ends_with("-hangs"));
 }
 
@@ -111,18 +112,37 @@ class FuzzSearch {
     FuzzRandom random(job_.seed, static_cast<uint64_t>(number));
     const FuzzVolume volume = options_.volume ? *options_.volume : draw_fuzz_volume(random, job_.file_system);
     const int programs = options_.programs_per_volume > 0 ? options_.programs_per_volume
-                         : volume.nodes == 1              ? 30
-                                                          : 12;
+                         : volume.nodes == 1              ? 40
+                                                          : 20;
     ++job_.counters.volumes;
     for (int i = 0; i < programs && (i == 0 || (runner_.can_reuse(volume) && has_time())); ++i) {
-      const FuzzProgram program{volume, draw_fuzz_program(random, volume, options_.mix)};
-      triage(program, runner_.run(program));
-      ++job_.counters.programs;
+      search_program(random, volume, options_.mix);
       progress(fmt::format("volume {}", number));
     }
     const std::vector<FuzzFinding> findings = runner_.finish_volume(true);
     triage(runner_.history(), findings);
+    // A volume cannot be checked after disk errors, so these have one of their own.
+    if (options_.mix.allows(Op::fail_reads, volume) && random.one_in(6) && runner_.is_usable() &&
+        has_time()) {
+      FuzzMix mix = options_.mix;
+      mix.has_disk_errors = true;
+      search_program(random, volume, mix);
+      const std::vector<FuzzFinding> failures = runner_.finish_volume(false);
+      triage(runner_.history(), failures);
+    }
     progress(fmt::format("volume {}", number));
+  }
+
+  void search_program(FuzzRandom& random, const FuzzVolume& volume, const FuzzMix& mix) {
+    FuzzProgram program{volume, draw_fuzz_program(random, volume, mix)};
+    // A known crash would otherwise take most of the time. Some programs keep its trigger, which other bugs
+    // may need too.
+    if (!random.one_in(8))
+      for (const KnownFuzzBug& known : job_.known)
+        if (known.is_costly() && known.may_occur_in(program)) program = known.without_trigger(program);
+    const std::vector<FuzzFinding> findings = runner_.run(program);
+    if (runner_.is_mounted()) ++job_.counters.programs;
+    triage(program, findings);
   }
 
   /// Queues the first finding that no known bug explains. The others are mostly its consequences.
@@ -169,7 +189,8 @@ class FuzzSearch {
   bool is_known(FuzzSuspect& suspect) {
     for (const KnownFuzzBug& known : job_.known) {
       if (!known.matches(suspect.program, suspect.finding)) continue;
-      if (!known.operations.empty() && is_confined_to_program(suspect)) {
+      if (!known.operations.empty() &&
+          (is_confined_to_program(suspect) || suspect.finding.symptom == "wrong-quota")) {
         const FuzzProgram reduced = known.without_trigger(suspect.program);
         if (const auto other = known.is_failure_of_trigger(suspect.finding)
                                    ? std::nullopt
@@ -238,8 +259,7 @@ class FuzzSearch {
         ++job_.counters.hits[known->bug];
         continue;
       }
-      if (shrunk.is_reproducible)
-        job_.known.push_back(describe_fuzz_bug(name_of(shrunk), shrunk.program, shrunk.symptoms));
+      std::ranges::copy(predicates_for(name_of(shrunk), shrunk), std::back_inserter(job_.known));
       job_.shrunk.push_back(shrunk);
     }
     // The next volume must be new, so that its programs can be repeated.
@@ -253,8 +273,8 @@ class FuzzSearch {
   const FuzzSearchOptions& options_;
   std::vector<FuzzSuspect> side_findings_;
   bool is_shrinking_ = false;
-  bool is_reducing_ =
-      false;  ///< the candidates of the shrinker are limited, those that confirm a finding are not
+  /// The candidates of the shrinker are limited, those that confirm a finding are not.
+  bool is_reducing_ = false;
   HostClock::time_point accounted_until_ = HostClock::now();
   int64_t accounted_calls_ = 0;
 };

@@ -60,6 +60,7 @@ FuzzJob small_job(std::vector<KnownFuzzBug> known = {}) {
 TEST(FuzzSearch, ShrinksAFindingOnceAndCountsItsRepetitions) {
   BuggyTarget target({Op::chmod});
   FuzzJob job = small_job();
+  job.end_volume = 10;
   run_fuzz_job(target, job, small_search());
   ASSERT_THAT(job.shrunk, SizeIs(1));
   EXPECT_THAT(text_of(job.shrunk[0].program),
@@ -111,6 +112,18 @@ TEST(FuzzSearch, ShrinksAHangOverManyLabs) {
   ASSERT_THAT(job.shrunk, SizeIs(1));
   EXPECT_GT(labs, 2);
   EXPECT_THAT(job.shrunk[0].program.operations, SizeIs(1));
+}
+
+TEST(FuzzSearch, MostProgramsAvoidAKnownHang) {
+  const auto chmod_count = [](const std::string& symptom) {
+    HostFuzzTarget target;
+    FuzzJob job =
+        small_job({{.bug = "old", .file_system = "ocfs2", .symptom = symptom, .operations = {"chmod"}}});
+    job.end_volume = 8;
+    run_fuzz_job(target, job, small_search());
+    return job.counters.successes["chmod"];
+  };
+  EXPECT_LT(2 * chmod_count(".*-hangs"), chmod_count("lost-data"));
 }
 
 TEST(FuzzSearch, AHangOfACandidateIsAFindingToo) {
@@ -186,6 +199,18 @@ TEST(ShrunkFindings, OneCauseThatMakesSeveralCallsFailIsOneBug) {
   EXPECT_FALSE(is_duplicate_of(first, finding("node1 chmod a\nnode1 unlink a", "unlink-fails-EPERM")));
 }
 
+TEST(ShrunkFindings, OneCorruptionThatTripsSeveralChecksIsOneBug) {
+  const auto finding = [](const std::string& operations, const std::string& symptom) {
+    return ShrunkFinding{
+        parse_fuzz_program("volume ocfs2\n" + operations), {symptom, ""}, {symptom}, 9, true};
+  };
+  const std::string cause = "node1 preallocate a length=1\nnode1 clone a source=b\n";
+  EXPECT_TRUE(
+      is_duplicate_of(finding(cause, "kernel-BUG"), finding(cause + "node1 truncate a size=0", "fsck-X")));
+  // A single operation says too little about the cause.
+  EXPECT_FALSE(is_duplicate_of(finding("node1 clone a source=b", "kernel-BUG"), finding(cause, "fsck-X")));
+}
+
 TEST(KnownFuzzBugs, AnOperationCanBeLimitedByItsSettings) {
   const KnownFuzzBug known{
       .bug = "x", .file_system = "ocfs2", .symptom = "lost-data", .operations = {"punch|write offset=0 "}};
@@ -194,6 +219,29 @@ TEST(KnownFuzzBugs, AnOperationCanBeLimitedByItsSettings) {
   EXPECT_TRUE(known.matches(program, {"lost-data", ""}));
   EXPECT_FALSE(known.matches(parse_fuzz_program(other), {"lost-data", ""}));
   EXPECT_EQ(known.without_trigger(program), parse_fuzz_program(other));
+}
+
+TEST(KnownFuzzBugs, TheCircumstancesOfAnOperationTellTwoBugsApart) {
+  const auto program = [](const std::string& range) {
+    return parse_fuzz_program(
+        "volume ocfs2 cluster=8192\nnode1 write a length=16384\nnode1 write b length=20000\n"
+        "node1 clone-range b source=a " +
+        range);
+  };
+  const FuzzProgram partial = program("offset=0 length=4096"), past_eof = program("offset=32768 length=8192");
+  const KnownFuzzBug known = describe_fuzz_bug("x", partial, {"wrong-data"});
+  EXPECT_TRUE(known.matches(program("offset=4096 length=8192"), {"stale-data", ""}));
+  EXPECT_FALSE(known.matches(past_eof, {"stale-data", ""}));
+  EXPECT_FALSE(describe_fuzz_bug("x", past_eof, {"stale-data"}).matches(partial, {"stale-data", ""}));
+}
+
+TEST(KnownFuzzBugs, ATriggerCanDependOnAnotherNode) {
+  const KnownFuzzBug known{
+      .bug = "x", .file_system = "ocfs2", .symptom = "x", .operations = {"chown used-elsewhere"}};
+  const std::string start = "volume ocfs2 nodes=2\nnode1 chown a uid=1\nnode2 chown b uid=1\n";
+  EXPECT_FALSE(known.may_occur_in(parse_fuzz_program(start + "next-program\nnode2 chown a uid=2")));
+  EXPECT_EQ(known.without_trigger(parse_fuzz_program(start + "node2 chown a uid=2")),
+            parse_fuzz_program(start));
 }
 
 TEST(KnownFuzzBugs, EachEntryOfTheRepositoryHasABugFolder) {

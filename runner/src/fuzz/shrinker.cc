@@ -24,6 +24,9 @@ class ProgramShrinker {
     for (int file = kFuzzFiles - 1; file >= 0; --file)
       remove_where([&](const FuzzOperation& one) { return one.has(kNamesFile) && one.file == file; });
     remove_operations(best_.operations.size() / 2);
+    attempt([](FuzzProgram& program) {
+      for (FuzzOperation& one : program.operations) one.pieces = 1;
+    });
     use_one_node();
     const FuzzProgram before = best_;
     for (size_t i = best_.operations.size(); i > 0; --i) bypass_second_name(i - 1);
@@ -123,6 +126,7 @@ class ProgramShrinker {
       return attempt_at(index, how);
     };
     change([](FuzzOperation& one) { one.concurrent = false; });
+    change([](FuzzOperation& one) { one.pieces = 1; });
     if (!change([](FuzzOperation& one) { one.count = 1, one.stride = 0; }))
       while (change([](FuzzOperation& one) { one.count = std::max<int64_t>(2, one.count * 2 / 3); }) &&
              best_.operations[index].count > 2) {
@@ -142,6 +146,11 @@ class ProgramShrinker {
         become(Op::aio_write);
     } else if (original.has(kReads)) {
       become(Op::read);
+    } else if (kind == Op::move_extents && change([](FuzzOperation& one) {
+                 one.kind = Op::defragment;
+                 one.argument = kMaxCallLength;
+               })) {
+      return;
     } else if (kind == Op::open_truncate) {
       change([](FuzzOperation& one) { one.kind = Op::truncate; });
     } else if (kind != Op::write && original.has(kUsesDescriptor)) {
@@ -158,6 +167,12 @@ class ProgramShrinker {
           }))
         return;
     }
+    if (original.has(kHasSource) && original.has(kRange) && best_.operations[index].kind == kind)
+      change([cluster = best_.volume.cluster](FuzzOperation& one) {
+        one.offset -= one.offset % cluster;
+        one.argument -= one.argument % cluster;
+        one.length = std::max(cluster, one.length - one.length % cluster);
+      });
     if (kind == Op::kill && best_.volume.nodes == 1)
       change([](FuzzOperation& one) { one = {.kind = Op::power_cut}; });
     if (!original.has(kHasSource) || kind == Op::rename)
@@ -191,7 +206,8 @@ class ProgramShrinker {
           return;
     };
     if (original.has(kRange) || original.kind == Op::truncate) simplify(&FuzzOperation::offset, 0);
-    if (has_length) simplify(&FuzzOperation::length, kSectorBytes);
+    // A length of 512 would turn a clone of whole clusters into another case.
+    if (has_length && !original.has(kHasSource)) simplify(&FuzzOperation::length, kSectorBytes);
   }
 
   FuzzProgram best_;

@@ -2,7 +2,7 @@
 // A finding with the smallest program that shows it.
 #pragma once
 
-#include "fuzz/program.h"
+#include "fuzz/known_bugs.h"
 
 namespace o2lab {
 
@@ -16,6 +16,8 @@ struct ShrunkFinding {
 
 /// Returns a name such as "stale-data-clone-punch" for the folder of a bug.
 std::string name_of(const ShrunkFinding& shrunk);
+/// Returns the predicates by which a run recognises the bug `name` once it has this finding.
+std::vector<KnownFuzzBug> predicates_for(const std::string& name, const ShrunkFinding& shrunk);
 /// Returns whether `shrunk` is most likely the bug of `earlier` again.
 bool is_duplicate_of(const ShrunkFinding& earlier, const ShrunkFinding& shrunk);
 

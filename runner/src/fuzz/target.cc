@@ -56,7 +56,7 @@ std::vector<FuzzFinding> FuzzRunner::run(const FuzzProgram& program) {
     calls_.clear();
     results_.clear();
     directory_count_ = 0;
-    is_used_up_ = false;
+    is_used_up_ = may_be_damaged_ = false;
     const std::vector<FuzzFinding> failures = target_.start_volume(program.volume);
     append_findings(out, failures);
     is_mounted_ = failures.empty();
@@ -76,14 +76,15 @@ std::vector<FuzzFinding> FuzzRunner::run(const FuzzProgram& program) {
     append_findings(out, judge_trace(calls_, results_, program.volume));
     const bool has_ended = failures.empty() && results_.size() == calls_.size() &&
                            results_.front().error == 0 && results_.back().error == 0;
-    is_used_up_ = !has_ended || results_.back().values.at(0) < kMinFreePercent;
+    may_be_damaged_ = may_be_damaged_ || !failures.empty() || program.contains(Op::fail_reads);
+    is_used_up_ = !has_ended || may_be_damaged_ || results_.back().values.at(0) < kMinFreePercent;
     if (!failures.empty()) break;
   }
   return out;
 }
 
 std::vector<FuzzFinding> FuzzRunner::finish_volume(bool check) {
-  return std::exchange(is_mounted_, false) && is_usable() ? target_.finish_volume(check)
+  return std::exchange(is_mounted_, false) && is_usable() ? target_.finish_volume(check && !may_be_damaged_)
                                                           : std::vector<FuzzFinding>();
 }
 

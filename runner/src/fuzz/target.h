@@ -45,6 +45,7 @@ class FuzzRunner {
   /// Returns the calls of the last program part with their results, one per line.
   std::string last_trace() const;
   bool is_usable() const { return target_.is_usable(); }
+  bool is_mounted() const { return is_mounted_; }
   int64_t call_count() const { return call_count_; }
   /// Returns how often each call has succeeded since the previous use of this method.
   std::map<std::string, int64_t> take_successes() { return std::exchange(successes_, {}); }
@@ -54,6 +55,7 @@ class FuzzRunner {
   FuzzProgram history_;
   bool is_mounted_ = false;
   bool is_used_up_ = false;
+  bool may_be_damaged_ = false;  ///< fsck would only show the consequences of a kernel report or a disk error
   int64_t directory_count_ = 0, call_count_ = 0;
   std::map<std::string, int64_t> successes_;
   std::vector<FuzzCall> calls_;
