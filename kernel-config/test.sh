@@ -21,6 +21,8 @@ passed=0 failed=0 skipped=0
 . "$here/test/archive.sh"
 # shellcheck source=test/config.sh
 . "$here/test/config.sh"
+# shellcheck source=test/custom.sh
+. "$here/test/custom.sh"
 # shellcheck source=test/patches.sh
 . "$here/test/patches.sh"
 # shellcheck source=test/input.sh

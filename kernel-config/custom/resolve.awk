@@ -86,7 +86,7 @@ function satisfy(text, level,    part, count, i) {
   } else {
     if (sub(/ *= *y$/, "", text)) level = 2
     sub(/ *!= *n$/, "", text)
-    if (!(text in settable) || (text in wanted && !optional[text])) return
+    if (!(text in settable) || (text in wanted && !(optional[text] && tristate(wanted[text])))) return
     config[text] = level == 1 && type[text] == "tristate" ? "m" : "y"
     print "dependency\tCONFIG_" text "=" config[text]
     satisfy(condition[text], needed_level(text, config[text]))
@@ -149,6 +149,9 @@ END {
     for (symbol in first) if (!(symbol in config)) print_change(symbol)
     exit
   }
+  # Assume that all wanted options take effect, so that no alternative to one of them is turned on.
+  if (step == "add-dependencies")
+    for (symbol in wanted) if (symbol in type && !is_met(symbol)) { unmet[symbol]; config[symbol] = wanted[symbol] }
   if (step == "apply")
     for (i = 1; i <= config_count; i++)
       if (!((symbol = config_order[i]) in wanted) || is_met(symbol)) print_option(symbol, config[symbol])
@@ -158,7 +161,7 @@ END {
     if (step == "add-dependencies" && symbol ~ /^SECURITY_(APPARMOR|SELINUX|SMACK|TOMOYO)$/ && wanted[symbol] == "y" && !("LSM" in wanted))
       activate_security_module(symbol)
     # Some of the lab's options exist only in other versions of Linux.
-    if (!(symbol in type) || is_met(symbol)) continue
+    if (!(symbol in type) || (is_met(symbol) && !(symbol in unmet))) continue
     if (step == "apply") print_option(symbol, wanted[symbol])
     if (step == "add-dependencies" && !is_off(wanted[symbol]) && (!optional[symbol] || tristate(wanted[symbol])))
       satisfy(condition[symbol], needed_level(symbol, wanted[symbol]))
