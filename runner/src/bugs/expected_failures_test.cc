@@ -56,6 +56,15 @@ CaseResult judged(const std::string& text, CaseResult one) {
   return one;
 }
 
+TEST(ExpectedFailures, EntryExcusesAStorageVariantButDoesNotRequireItToFail) {
+  const std::string entry =
+      "[[expected]]\ncase = \"Failover.Kill\"\nreason = \"a bug\"\nlink = \"https://example.org/1\"\nexpires = 2026-11-23\n";
+  EXPECT_TRUE(judged(entry, result(Verdict::fail, "Kill/4k")).failed_as_expected());
+  EXPECT_FALSE(judged(entry, result(Verdict::pass, "Kill/4k")).failed());
+  EXPECT_TRUE(judged(entry, result(Verdict::pass, "Kill")).failed());
+  EXPECT_TRUE(judged(entry, result(Verdict::fail, "Kill/dlm_lvm")).failed()) << "the stack differs";
+}
+
 TEST(ExpectedFailures, FailureCountsAsExpected) {
   const CaseResult one = judged(kEntry + std::string("expires = 2026-11-23\n"), result(Verdict::fail));
   EXPECT_TRUE(one.failed_as_expected());

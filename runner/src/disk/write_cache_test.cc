@@ -107,6 +107,21 @@ TEST_F(Cache, LosesARandomSubsetOfTheWrites) {
         << one;
 }
 
+TEST_F(Cache, LargeSectorsAreNeverTorn) {
+  constexpr size_t kSector = 4096;
+  size_t torn = 0;
+  for (uint64_t seed = 0; seed < 40; ++seed) {
+    write(0, 2 * kSector, 'd');
+    torn += cache_.simulate_power_loss(0.5, seed, kSector).torn;
+    for (const size_t start : {size_t{0}, kSector}) {
+      const std::string sector = at(start, kSector);
+      EXPECT_EQ(sector, std::string(kSector, sector.front())) << "seed " << seed;
+    }
+    write_raw(disk_, 0, 2 * kSector, '\0');
+  }
+  EXPECT_GT(torn, 0U);
+}
+
 TEST_F(Cache, SameSeedLosesTheSameWrites) {
   const auto after = [&](uint64_t seed) {
     for (uint64_t i = 0; i < 64; ++i) write(i * 4096, 4096, 'x');
