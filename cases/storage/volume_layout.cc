@@ -74,7 +74,6 @@ LAB_CASE(
         "a disk and its file system grow while they are in use, and a node that boots afterwards mounts the larger volume")) {
   grow_volume_in_use(lab, [&](uint64_t bytes) { lab.grow_disk(bytes); });
   lab.step("restart node 2");
-  lab.stack().umount(lab.node(2));
   lab.reset(lab.node(2));
   wait_device_size(lab, lab.node(2), 2 * lab.topology().disk_size);
   lab.stack().mount(lab.node(2));
