@@ -72,6 +72,20 @@ add_modules() {
   # Decompressing is much slower on a node under TCG than here.
   find "$modules/$release" -name '*.ko.xz' -exec xz -d {} +
   depmod -b "$work" "$release"
+  add_modules_to_prefixes "${added[@]%.xz}"
+}
+
+# `o2lab series` and `o2lab bisect` mount the tree of a prefix of the series over /lib/modules (lib/prefixes.sh).
+add_modules_to_prefixes() { # FILE...
+  local tree
+  (($#)) || return 0
+  mkdir -p "$work/prefix/lib"
+  for tree in "$modules"/prefix/*/; do
+    [[ -d $tree ]] || continue
+    (cd "$modules/$release" && cp -l --parents -t "$tree$release" "$@")
+    ln -sfn "$tree" "$work/prefix/lib/modules"
+    depmod -b "$work/prefix" "$release"
+  done
 }
 
 write_image() {

@@ -94,6 +94,8 @@ for name in md/dm-selector net/unrelated fs/ocfs2/ocfs2; do make_module "$tree/$
 make_module "$work/own/lib/modules/1.0/kernel/fs/ocfs2/ocfs2.ko" 'int patched;'
 depmod -b "$debian" 1.0 2>/dev/null
 depmod -b "$work/own" 1.0 2>/dev/null
+mkdir -p "$work/own/lib/modules/prefix/0"
+cp -R "$work/own/lib/modules/1.0" "$work/own/lib/modules/prefix/0"
 write "$work/kernel/release" 1.0
 write "$work/kernel/build.json" '{"flavour": "stock"}'
 mkfs.erofs --quiet "$work/kernel/modules.erofs" "$work/own/lib/modules"
@@ -102,6 +104,7 @@ add_modules=("$top/kernel-config/add-modules.sh" "$work/kernel")
 extract_layer "$work/modules" modules.erofs "${add_modules[@]}" dm_path ocfs2
 expect 0 'dm-path.ko: kernel/lib/base.ko' cat "$work/modules/1.0/modules.dep"
 expect 0 '^$' test -f "$work/modules/1.0/kernel/md/dm-selector.ko"
+expect 0 'dm-selector.ko:' cat "$work/modules/prefix/0/1.0/modules.dep"
 expect 1 '^$' test -e "$work/modules/1.0/kernel/net"
 expect 0 patched nm "$work/modules/1.0/kernel/fs/ocfs2/ocfs2.ko"
 expect 2 'has no module dm_pth; similar names: dm_path$' "${add_modules[@]}" dm_pth
