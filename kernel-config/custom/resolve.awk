@@ -155,6 +155,10 @@ END {
   if (step == "apply")
     for (i = 1; i <= config_count; i++)
       if (!((symbol = config_order[i]) in wanted) || is_met(symbol)) print_option(symbol, config[symbol])
+  # olddefconfig has dropped the options whose dependencies were off. If those are turned on now, the default must not replace the
+  # user's value.
+  if (step == "apply")
+    for (symbol in first) if (!(symbol in config) && !(symbol in wanted)) print_option(symbol, first[symbol])
   for (i = 1; i <= wanted_count; i++) {
     symbol = order[i]
     if (step == "check-names" && reason[symbol] == "request" && (error = name_error(symbol)) != "") { print error; exit }

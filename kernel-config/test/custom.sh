@@ -40,6 +40,7 @@ TEXT
   cat >>"$tree/Makefile" <<'TEXT'
 olddefconfig:
 	sed -i -e /CONFIG_NEVER=/d -e /CONFIG_HIDDEN=/d -e /CONFIG_GONE=/d $(O)/.config
+	grep -q CONFIG_DM=y $(O)/.config || sed -i /CONFIG_DM_DEFAULT/d $(O)/.config
 	mkdir -p $(O)/include/config && echo 6.1.9-fake >$(O)/include/config/kernel.release
 TEXT
 }
@@ -92,6 +93,15 @@ test_custom_kernel_config_is_kept_and_changes_are_listed() {
   expect_same 'old value' "$(grep OCFS2_FS "$repo/build/kernel/custom/config-changes" | cut -f3)" y
   request 'base custom' CONFIG_DM=y
   expect_same 'options on top' "$(options_of custom-1)" 'CONFIG_DM=y CONFIG_KEYS= CONFIG_OCFS2_FS=m CONFIG_OTHER=y'
+}
+
+test_custom_option_stays_off_when_its_dependency_is_turned_on() {
+  new_custom_repo custom_stays_off
+  echo CONFIG_DM=y >>"$repo/kernel-config/custom/required.config"
+  printf 'CONFIG_OTHER=y\n# CONFIG_DM_DEFAULT is not set\n' >"$repo/config"
+  run KERNEL_CONFIG="$repo/config" KERNEL_SRC="$tree"
+  expect_code 0
+  expect_same option "$(grep DM_DEFAULT "$repo/build/kernel/custom/config")" '# CONFIG_DM_DEFAULT is not set'
 }
 
 test_custom_bad_kernel_config_is_refused() {
