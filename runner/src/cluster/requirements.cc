@@ -47,6 +47,8 @@ std::string word_list_error(const std::vector<std::string>& words, const Pattern
 std::string parse_required_modules(const std::string& text, Requirements& out) {
   static const Pattern name("[A-Za-z0-9][-A-Za-z0-9_]*");
   std::vector<std::string> words = split_outside_quotes(text, " \t,");
+  for (std::string& word : words)
+    if (word.ends_with(".ko")) word.resize(word.size() - 3);
   if (std::string error = word_list_error(words, name, "use names of modules, such as dm_multipath nfsd");
       !error.empty())
     return error;
@@ -114,7 +116,7 @@ std::string parse_required_memory(const std::string& text, Requirements& out) {
 
 std::string parse_required_mount_options(const std::string& text, Requirements& out) {
   // The options become part of shell commands and of Pacemaker's XML.
-  static const Pattern option("[A-Za-z][-A-Za-z0-9_]*(=[-A-Za-z0-9_.:/=+@]+)?");
+  static const Pattern option("[A-Za-z_][-A-Za-z0-9_]*(=[-A-Za-z0-9_.:/=+@]+)?");
   std::vector<std::string> words;
   for (const std::string& word : split_at(text.starts_with("-o ") ? text.substr(3) : text, ','))
     words.push_back(trimmed(word));

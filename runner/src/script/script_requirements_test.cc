@@ -17,9 +17,9 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 
 constexpr const char* kEveryRequirement =
-    "#!/bin/bash\n# Modules: dm-multipath, nfsd\n# Packages: lvm2 g++\n# Packages: strace  # for the trace\n"
+    "#!/bin/bash\n# Modules: dm-multipath, nfsd.ko\n# Packages: lvm2 g++\n# Packages: strace  # for the trace\n"
     "# Cmdline: preempt=full dyndbg=\"module dlm +p\"\n# Config: CONFIG_SECURITY_SMACK=y CONFIG_LSM=\"smack,bpf\"\n"
-    "# Cpus: 2\n# Memory: 1 GiB\n# Mount: -o noatime, data=writeback\nnode1 true\n";
+    "# Cpus: 2 (for the race)\n# Memory: 1 GiB\n# Mount: -o noatime, data=writeback\nnode1 true\n";
 
 TEST(ScriptRequirements, HeaderFillsTheTopology) {
   const Topology topology = topology_of_case(script_spec("a.sh", kEveryRequirement), "");
@@ -44,12 +44,26 @@ TEST(ScriptRequirements, TextForBundlesIsReadBack) {
 }
 
 TEST(ScriptRequirements, PastedLinesAreSilentComments) {
-  for (const std::string line :
-       {"# Modules linked in: ocfs2 ocfs2_dlm jbd2", "# CPU: 0 PID: 42 Comm: sh", "# CPU: 1", "#   CPUS: 8",
-        "#   MEMORY: 16 GB", "# CPU(s): 4", "# Memory state around the buggy address:", "# Modules:",
-        "# kernel config: https://example.org/x/.config", "# config: x86_64-defconfig", "# CONFIG_KASAN=y",
-        "# CONFIG_KASAN is not set", "# Command line: root=/dev/sda", "# mount: /mnt: permission denied.",
-        "# [ 1.5] Memory: 512M", "# modules nfsd", "#mount -o noatime"})
+  for (const std::string line : {"# Modules linked in: ocfs2 ocfs2_dlm jbd2",
+                                 "# CPU: 0 PID: 42 Comm: sh",
+                                 "# CPU: 1",
+                                 "#   CPUS: 8",
+                                 "#   MEMORY: 16 GB",
+                                 "# CPU(s): 4",
+                                 "# Memory state around the buggy address:",
+                                 "# Modules:",
+                                 "# kernel config: https://example.org/x/.config",
+                                 "# config: x86_64-defconfig",
+                                 "# CONFIG_KASAN=y",
+                                 "# CONFIG_KASAN is not set",
+                                 "# Command line: root=/dev/sda",
+                                 "# mount: /mnt: permission denied.",
+                                 "# [ 1.5] Memory: 512M",
+                                 "# modules nfsd",
+                                 "#mount -o noatime",
+                                 "# Modules: none",
+                                 "# Packages: none needed",
+                                 "# Mount: default"})
     for (const std::string& text : {line + "\ntrue\n", "true\n" + line + "\n"}) {
       const ScriptHeader header = read_header("a.sh", parse_script(text));
       EXPECT_TRUE(header.settings.empty() && header.warnings.empty()) << text;
@@ -61,7 +75,9 @@ TEST(ScriptRequirements, DoubtfulLinesAreCommentsWithAWarning) {
        {"# Memory: 2014584K/2096600K available (14339K kernel code)\n", "# Modules: ocfs2(OE) jbd2\n",
         "# Config: https://example.org/x/.config\n", "# Cmdline: BOOT_IMAGE=/vmlinuz ro quiet\n",
         "# Cmdline: ./repro -t 5\n", "# Mount: fails on the second node\n", "# Mount: a;reboot\n",
-        "# Package: ocfs2-tools\n", "# modules: nfsd\n", "true\n# Cpus: 2\n"}) {
+        "# Package: ocfs2-tools\n", "# modules: nfsd\n", "true\n# Cpus: 2\n", "#   Memory: 16 GB\n",
+        "#   Config: CONFIG_KASAN=y\n", "# Modules: are loaded by init\n",
+        "# Cmdline: mkfs.ocfs2 -b 4096 /dev/sda\n", "# Mount: mount -t ocfs2 /dev/sda /mnt\n"}) {
     const ScriptHeader header = read_header("a.sh", parse_script(text));
     EXPECT_TRUE(header.settings.empty()) << text;
     EXPECT_EQ(header.warnings.size(), 1U) << text;
@@ -73,6 +89,11 @@ TEST(ScriptRequirements, MistakesNameTheLineAndTheRemedy) {
            {"# Cpus: 17", "a.sh:1: Cpus: \"17\": use a number from 1 to 16"},
            {"# Memory: 512", "a.sh:1: Memory: \"512\": use a size from 64M to 64G"},
            {"# Memory: 32M", "from 64M"},
+           {"# Memory: 2G per node", "use a size"},
+           {"# Cmdline: preempt=full quiet", "\"quiet\": the lab decides"},
+           {"# Packages: lvm2 LVM", "\"LVM\": use names of Debian packages"},
+           {"# Packages: LVM2", "\"LVM2\": use names of Debian packages"},
+           {"# Mount: noatime data=writeback", "use mount options with commas"},
            {"# Config: KASAN=y", "a.sh:1: Config: \"KASAN=y\": write CONFIG_NAME=y"},
            {"# Config: CONFIG_KASAN", "write CONFIG_NAME=y"}}) {
     const std::string text = line;
