@@ -224,8 +224,7 @@ void Cluster::wait_booted(const std::vector<Node*>& nodes) {
 
 void Cluster::wait_ready(Node& node, Deadline deadline) {
   node.wait_ready(deadline);
-  for (const std::string& warning : apply_requirements(node, plan_.topology.requirements))
-    if (node.number() == 1 && !plan_.savable) fmt::print(stderr, "o2lab: warning: {:.400}\n", warning);
+  apply_requirements(node, plan_.topology.requirements);
   if (after_boot_) after_boot_(node);
 }
 

@@ -10,20 +10,32 @@
 
 namespace o2lab {
 
+/// Prints a warning for each argument that is an unknown kernel parameter. The kernel passes those without a
+/// dot to init. It does the same with a few that it has read before it parses its command line.
+constexpr const char* kCheckKernelParameters =
+    R"sh(cat /proc/1/cmdline /proc/1/environ | tr '\0' '\n' | cut -d= -f1 >/run/o2lab-init-words
+for word; do
+  name=${word%%=*}
+  case $name in
+    nokaslr | no5lvl | noxsave* | nopti | pti | *spectre_v2* | *spec_store_bypass_disable | *.dyndbg | *.async_probe) continue ;;
+    sysctl.*) [ ! -e "/proc/sys/$(echo "${name#*.}" | tr . /)" ] || continue ;;
+    *.*)
+      modinfo -n "${name%%.*}" 2>/dev/null | grep -q ^/ || continue
+      ! modinfo -p "${name%%.*}" | tr - _ | grep -q "^$(echo "${name#*.}" | tr - _):" || continue ;;
+    *) grep -qxF -e "$name" /run/o2lab-init-words || continue ;;
+  esac
+  echo "the kernel parameter $word has no effect: it is misspelt, or this kernel was built without it"
+done
+)sh";
+
 /// Each line that the script prints is a warning. The script is empty if a node has nothing to do.
 static std::string node_requirements_script(const Requirements& requirements) {
   std::string steps;
   if (!requirements.packages.empty()) steps += "/usr/lib/o2lab/layer/configure-packages\n";
   if (!requirements.modules.empty())
     steps += fmt::format("modprobe -a {}\n", fmt::join(requirements.modules, " "));
-  // The kernel passes the parameters that it does not know to init, as arguments or in the environment.
   if (!requirements.cmdline.empty())
-    steps += fmt::format(
-        "cat /proc/1/cmdline /proc/1/environ | tr '\\0' '\\n' >/run/o2lab-init-words\n"
-        "for word in {}; do\n"
-        "  ! grep -qxF -e \"$word\" /run/o2lab-init-words || echo \"the kernel does not know the parameter $word\"\n"
-        "done\n",
-        shell_line(requirements.cmdline));
+    steps += fmt::format("set -- {}\n{}", shell_line(requirements.cmdline), kCheckKernelParameters);
   if (steps.empty()) return "";
   return fmt::format(
       "set -e\nout=/run/o2lab-requirements\n[ -e $out ] || {{\n{{\n{}}} >$out.part\nmv $out.part $out\n}}\ncat $out",
@@ -38,6 +50,12 @@ std::vector<std::string> apply_requirements(Node& node, const Requirements& requ
     fail(ErrorKind::input, "{}: cannot set up the required modules and packages: {}", node.name(),
          to_truncated_line(last_line(result.err)));
   return split_lines(result.out);
+}
+
+std::vector<std::string> requirement_warnings(Cluster& cluster) {
+  const std::vector<Node*> nodes = cluster.running_nodes();
+  if (nodes.empty()) return {};
+  return apply_requirements(*nodes.front(), cluster.topology().requirements);
 }
 
 }  // namespace o2lab

@@ -12,6 +12,7 @@
 #include "base/user_text.h"
 #include "caseapi/lab.h"
 #include "caseapi/servers.h"
+#include "cluster/node_requirements.h"
 #include "judge/audit.h"
 #include "judge/case_skip.h"
 #include "judge/clock_lag.h"
@@ -74,6 +75,15 @@ Verdict verdict_of(const CaseRecord& record, FailureClass failure) {
 std::string no_audit_reason(const CaseSpec& spec) {
   if (spec.ready == Ready::booted) return "the case runs no cluster";
   return spec.umount ? "" : "the case does not unmount its volumes";
+}
+
+void warn_of_ineffective_requirements(const CaseSpec& spec, Cluster& cluster, CaseRecord& record) {
+  for (const std::string& warning : requirement_warnings(cluster)) record.warn({warning});
+  const std::string options = cluster.topology().requirements.mount_options();
+  if (!options.empty() && spec.ready != Ready::mounted && spec.ready != Ready::managed)
+    record.warn({fmt::format(
+        "the case starts with unmounted volumes: its own mount commands do not get the options {}",
+        options)});
 }
 
 /// Returns the filter for the kernel reports that are no failure in this case. The first such report becomes
@@ -167,6 +177,7 @@ CaseResult CaseAttempt::run(const RegisteredCase& test_case, const fs::path& cas
     if (!ready) return;
     result.checkpoint = cluster_source_.bring_up(spec, case_dir, seed);
     brought_up = true;
+    warn_of_ineffective_requirements(spec, live_cluster_.cluster(), evidence_.record);
     Lab lab(spec, live_cluster_.cluster(), live_cluster_.o2cb(), lab_.hub(), lab_.events(), evidence_.oracle,
             evidence_.record, lab_.options().no_faults, seed, replayed);
     evidence_.record.set_step("");
