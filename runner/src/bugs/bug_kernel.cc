@@ -18,6 +18,7 @@ BugKernel without_lab_patches(BugKernel bug_kernel) {
 }  // namespace
 
 bool can_run_on(const Bug& bug, const std::string& kernel) {
+  if (KernelRef(kernel).is_custom()) return true;  // bug.toml cannot know the user's configuration
   return std::ranges::any_of(bug.reproducing_flavours, [&](const std::string& named) {
     return named == kernel || (is_debian_name(kernel) && (named == "stock" || is_debian_name(named)));
   });

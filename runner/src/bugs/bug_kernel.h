@@ -11,7 +11,7 @@ namespace o2lab {
 
 /// Returns whether `o2lab repro ID --kernel KERNEL` can run the bug. That is the case if bug.toml lists the
 /// kernel, or if the kernel is Debian's unpatched one and bug.toml lists a kernel with Debian's
-/// configuration.
+/// configuration. Every bug can run on a custom kernel.
 bool can_run_on(const Bug& bug, const std::string& kernel);
 
 /// Returns a copy of the bug whose good and bad kernels are adapted to the value of --kernel. If that value

@@ -9,6 +9,7 @@
 #include "cli/prepare_run.h"
 #include "cli/run.h"
 #include "cli/selection.h"
+#include "kernel/custom_kernels.h"
 #include "run/kernel_choice.h"
 #include "run/run_trials.h"
 
@@ -45,6 +46,7 @@ int run_against(const RunArguments& given, const StopFd& stop) {
     fail(ErrorKind::input, "--expected has no effect together with --against: omit it");
   reject_unknown_patterns(options.patterns);
   AcceptedCosts accepted_costs(options.run.repository);
+  reject_unused_kernel_config({options.run.flavour, options.against});
   for (std::string* kernel : {&options.run.flavour, &options.against})
     *kernel = common_kernel_for_cases(options.run, cases_selected_by(options), *kernel, stop);
   prepare_run(options.run, stop);

@@ -11,6 +11,7 @@
 #include "kernel/custom_kernels.h"
 #include "kernel/kernel_ref.h"
 #include "kernel/layers.h"
+#include "kernel/mount_options.h"
 #include "kernel/node_builds.h"
 #include "run/kernel_choice.h"
 
@@ -76,7 +77,10 @@ std::string common_kernel_for_cases(const RunOptions& run, const std::vector<con
 
 void assign_kernels_with_options(RunOptions& run, const std::vector<const RegisteredCase*>& cases,
                                  const StopFd& stop) {
-  std::vector<std::string> assigned;
+  std::vector<std::string> selected, assigned;
+  for (const RegisteredCase* one : cases)
+    for (const std::string& kernel : kernel_flavours_for_case(run, one->spec)) selected.push_back(kernel);
+  reject_unused_kernel_config(selected);
   for (const RegisteredCase* one : cases) {
     const std::string given = effective_flavour(one->spec, run.flavour);
     const std::string kernel = kernel_for_case(run, one->spec, given, stop);
@@ -112,9 +116,13 @@ std::map<fs::path, fs::path> build_layers_for_case(const RunOptions& run, const 
   const Topology topology = topology_of_case(spec, run.topology);
   LayerBuilder layers(run.repository, stop, stderr);
   naming_case_in_errors(spec, [&] {
-    if (!topology.requirements.modules.empty())
-      for (const std::string& kernel : kernel_flavours_for_case(run, spec))
-        layers.with_modules(load_kernel(run.repository, kernel), topology.requirements.modules);
+    for (const std::string& name : kernel_flavours_for_case(run, spec)) {
+      const KernelBuild kernel = load_kernel(run.repository, name);
+      if (const std::string error = unknown_mount_option_error(kernel, topology.requirements.mount);
+          !error.empty())
+        fail(ErrorKind::input, "{}", error);
+      layers.with_modules(kernel, topology.requirements.modules);
+    }
     if (!topology.requirements.packages.empty())
       layers.with_packages(load_image(run.repository, topology.image), topology.requirements.packages);
   });
@@ -127,7 +135,8 @@ std::map<fs::path, fs::path> build_layers_for_cases(const RunOptions& run,
   std::map<fs::path, fs::path> out;
   for (const RegisteredCase* one : cases) {
     const Requirements required = all_requirements_of(run, one->spec);
-    if ((!required.modules.empty() || !required.packages.empty()) && case_skip_reason(run, one->spec).empty())
+    if ((!required.modules.empty() || !required.packages.empty() || !required.mount.empty()) &&
+        case_skip_reason(run, one->spec).empty())
       out.merge(build_layers_for_case(run, one->spec, stop));
   }
   return out;

@@ -25,14 +25,15 @@ std::string common_kernel_for_cases(const RunOptions& run, const std::vector<con
                                     const std::string& kernel, const StopFd& stop);
 
 /// Builds a kernel for each case that requires options, and makes the case use it. If no case is left on the
-/// kernel of the run, that of the first case replaces it.
+/// kernel of the run, that of the first case replaces it. Calls reject_unused_kernel_config() first.
 void assign_kernels_with_options(RunOptions& run, const std::vector<const RegisteredCase*>& cases,
                                  const StopFd& stop);
 
 /// Returns why `kernel` cannot meet the requirements of the case; empty if it can.
 std::string unmet_requirement_reason(const RunOptions& run, const CaseSpec& spec, const std::string& kernel);
 
-/// Builds the packages and modules of a case. Returns LayerBuilder::directories().
+/// Builds the packages and modules of a case, and checks its mount options. Returns
+/// LayerBuilder::directories().
 std::map<fs::path, fs::path> build_layers_for_case(const RunOptions& run, const CaseSpec& spec,
                                                    const StopFd& stop);
 /// Calls build_layers_for_case() for each case that is not skipped.

@@ -12,6 +12,7 @@
 #include "cli/remote_host.h"
 #include "cli/resume.h"
 #include "kernel/builds.h"
+#include "kernel/custom_kernels.h"
 #include "kernel/kernel_ref.h"
 #include "run/admission.h"
 #include "run/run_trials.h"
@@ -79,6 +80,8 @@ void normalize_run_options(RunOptions& run, CommandLine& line, bool supports_rem
   std::vector<std::string> argv = line.args;
   argv.insert(argv.begin(), line.program);
   run.command = shell_line(argv);
+  if (has_kernel_config_variable())
+    run.command.insert(0, fmt::format("KERNEL_CONFIG={} ", shell_line({std::getenv("KERNEL_CONFIG")})));
   if (line.shard.total > 1)
     run.command.insert(
         0, fmt::format("GTEST_TOTAL_SHARDS={} GTEST_SHARD_INDEX={} ", line.shard.total, line.shard.index));

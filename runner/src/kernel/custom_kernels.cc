@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <optional>
 
@@ -21,6 +22,17 @@ namespace {
 std::string kernel_option_value(const std::string& config, const std::string& name) {
   const size_t at = config.find("\n" + name + "=");
   return at == std::string::npos ? "n" : first_line(std::string_view(config).substr(at + name.size() + 2));
+}
+
+/// A misspelt option reads as "n" in every kernel, so CONFIG_KASNA=n would count as met.
+void reject_unlisted_options(const KernelBuild& kernel, const KernelOptions& options) {
+  const std::string config = read_file_or_empty(kernel.dir / "config");
+  for (const auto& [name, value] : options)
+    if (value == "n" && !contains(config, "# " + name + " is not set"))
+      fail(
+          ErrorKind::input,
+          "{}=n: the configuration of the kernel {} does not list this option: it is misspelt, or off together with an option that it depends on",
+          name, kernel.flavour);
 }
 
 bool is_variable_set(const char* name) {
@@ -85,6 +97,22 @@ bool has_kernel_config_variable() {
   return is_variable_set("KERNEL_CONFIG");
 }
 
+void reject_unused_kernel_config(const std::vector<std::string>& kernels) {
+  if (!has_kernel_config_variable() || kernels.empty() ||
+      std::ranges::any_of(kernels, [](const std::string& kernel) { return KernelRef(kernel).is_custom(); }))
+    return;
+  fail(
+      ErrorKind::input,
+      "KERNEL_CONFIG is set, but the kernel {} has its own configuration: select the kernel custom (unpatched: custom@none), or unset the variable",
+      kernels.front());
+}
+
+bool is_custom_kernel_with(const fs::path& repository, const std::string& kernel, const std::string& option) {
+  const KernelRef ref(kernel);
+  return ref.is_custom() &&
+         kernel_option_value("\n" + read_file_or_empty(ref.base().dir(repository) / "config"), option) == "y";
+}
+
 std::string build_kernel_with_options(const fs::path& repository, const std::string& kernel,
                                       const KernelOptions& options, const std::set<std::string>& modules,
                                       const StopFd& stop, std::FILE* progress) {
@@ -97,7 +125,10 @@ std::string build_kernel_with_options(const fs::path& repository, const std::str
   std::string base_flavour = base.is_debian() ? "stock" : base.name();
   if (!may_be_stale && kernel_is_built(repository, sample)) {
     const KernelBuild build = load_kernel(repository, sample);
-    if (unmet_option_reason(build, options).empty()) return kernel;
+    if (unmet_option_reason(build, options).empty()) {
+      reject_unlisted_options(build, options);
+      return kernel;
+    }
     base_flavour = build.info.value("flavour", base_flavour);
   }
   const KernelRef custom(

@@ -4,9 +4,11 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "base/refusal_for_test.h"
 #include "base/temporary_dir.h"
 #include "kernel/kernel_ref.h"
 #include "kernel/layers.h"
+#include "kernel/mount_options.h"
 
 namespace o2lab {
 namespace custom_kernels_test {
@@ -56,6 +58,29 @@ TEST_F(CustomKernels, OtherValueBuildsLabWithTheSameSourceAndVariant) {
   EXPECT_EQ(with_options("debian-6.1", {{"CONFIG_NFSD", "y"}}), flavour + "@none");
   EXPECT_EQ(last_build(), flavour + " 6.1\n");
   EXPECT_NE(with_options("stock", {{"CONFIG_OFF", "y"}}), flavour);
+}
+
+TEST_F(CustomKernels, MisspeltOptionDoesNotCountAsOff) {
+  EXPECT_THAT(input_error_of([&] {
+                with_options("stock", {{"CONFIG_OF", "n"}});
+              }),
+              HasSubstr("CONFIG_OF=n: the configuration of the kernel stock does not list"));
+}
+
+TEST_F(CustomKernels, OptionsOfACustomKernelAreReadFromItsBuild) {
+  fs::create_directory_symlink("stock", KernelRef("custom-1").dir(root_));
+  EXPECT_TRUE(is_custom_kernel_with(root_, "custom-1@none", "CONFIG_NFSD_V4"));
+  EXPECT_FALSE(is_custom_kernel_with(root_, "custom-1", "CONFIG_OFF"));
+  EXPECT_FALSE(is_custom_kernel_with(root_, "custom-2", "CONFIG_NFSD_V4"));
+}
+
+TEST_F(CustomKernels, MountOptionsAreGenericOrInAModule) {
+  const KernelBuild kernel = load_kernel(root_, "stock");
+  write_file(kernel.modules, std::string("commit=%u\0discard\0", 18));
+  EXPECT_EQ(unknown_mount_option_error(
+                kernel, {"noatime", "relatime", "nodiratime", "_netdev", "commit=5", "discard", "nodiscard"}),
+            "");
+  EXPECT_THAT(unknown_mount_option_error(kernel, {"ro", "noatim"}), HasSubstr("has no mount option noatim"));
 }
 
 TEST_F(CustomKernels, ReasonsNameTheOption) {

@@ -24,7 +24,9 @@ fs::path LayerBuilder::find_or_build(const fs::path& copy, const char* script, c
   if (fs::is_directory(repository_ / copy, ignored)) return directories_[copy] = repository_ / copy;
   std::vector<std::string> command{script, base.native()};
   command.insert(command.end(), names.begin(), names.end());
-  const std::string line = last_output_line(run_patch_script(repository_, command, {}, stop_, progress_));
+  const std::string output = run_patch_script(repository_, command, {}, stop_, nullptr);
+  const std::string line = last_output_line(output);
+  if (progress_ != nullptr) fmt::print(progress_, "{}", output.substr(0, output.rfind(line)));
   return directories_[copy] = line.substr(line.find('/'));
 }
 

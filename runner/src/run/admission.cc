@@ -5,7 +5,9 @@
 #include <memory>
 
 #include "base/host_limits.h"
+#include "base/paths.h"
 #include "caseapi/servers.h"
+#include "kernel/custom_kernels.h"
 #include "kernel/kernel_ref.h"
 #include "stack/topology_file.h"
 #include "worker/host_info.h"
@@ -36,6 +38,15 @@ constexpr uint64_t kQemuOverheadBytes = 128 << 20;
 /// kernel-config/lib/result.sh).
 constexpr uint64_t kMinKasanMemoryBytes = 512 << 20;
 
+bool needs_shadow_memory(const std::string& kernel) {
+  return KernelRef(kernel).has_kasan() || is_custom_kernel_with(repository_root(), kernel, "CONFIG_KASAN");
+}
+
+bool is_slow_kernel(const std::string& kernel) {
+  return KernelRef(kernel).is_instrumented() || needs_shadow_memory(kernel) ||
+         is_custom_kernel_with(repository_root(), kernel, "CONFIG_PROVE_LOCKING");
+}
+
 }  // namespace
 
 HostResources resources_for_case(const CaseSpec& spec, const Topology& topology,
@@ -44,15 +55,14 @@ HostResources resources_for_case(const CaseSpec& spec, const Topology& topology,
     return {kMaxDebianServers * (kDebianServerMemoryBytes + kQemuOverheadBytes),
             kMaxDebianServers * kDebianServerVcpuWeight};
   const std::map<int, std::string> others = kernels_in(spec, topology, flavour_of_run);
-  const uint64_t memory = KernelRef(effective_flavour(spec, flavour_of_run)).has_kasan()
+  const uint64_t memory = needs_shadow_memory(effective_flavour(spec, flavour_of_run))
                               ? std::max<uint64_t>(topology.memory, kMinKasanMemoryBytes)
                               : topology.memory;
   HostResources out{static_cast<uint64_t>(spec.nodes) * (memory + kQemuOverheadBytes), 0};
   for (int node = 1; node <= spec.nodes; ++node) {
     const auto other = others.find(node);
     const bool slow =
-        KernelRef(other == others.end() ? effective_flavour(spec, flavour_of_run) : other->second)
-            .is_instrumented();
+        is_slow_kernel(other == others.end() ? effective_flavour(spec, flavour_of_run) : other->second);
     out.vcpus += topology.vcpus * (slow ? kBusyNodeVcpuWeight : 1) *
                  (topology.image == "default" ? 1 : kBusyNodeVcpuWeight);
   }

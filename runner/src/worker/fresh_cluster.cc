@@ -7,6 +7,7 @@
 #include "base/pass_time.h"
 #include "base/paths.h"
 #include "base/valid_text.h"
+#include "kernel/custom_kernels.h"
 #include "stack/checkpoint_key.h"
 #include "stack/stack.h"
 
@@ -103,10 +104,11 @@ void FreshCluster::report_no_checkpoint(const std::string& reason) {
 
 std::optional<CheckpointStore::Found> FreshCluster::find_or_make_checkpoint(const CaseSpec& spec) {
   const RunOptions& options = lab_.options();
+  const std::string& flavour = effective_flavour(spec, options.flavour);
   // The gcov kernel uses no checkpoints, because every case's coverage would include the creation of the
   // checkpoint.
   if (options.without_checkpoints || spec.fresh || options.naive_disk || !options.libvirt_uri.empty() ||
-      effective_flavour(spec, options.flavour) == "gcov")
+      flavour == "gcov" || is_custom_kernel_with(options.repository, flavour, "CONFIG_GCOV_KERNEL"))
     return std::nullopt;
   evidence_.reset();
   fs::path failure_marker;

@@ -15,6 +15,7 @@
 #include "cluster/module_swap.h"
 #include "commands/bisect/bisect_links.h"
 #include "commands/bisect/bisect_strategy.h"
+#include "kernel/custom_kernels.h"
 #include "run/run_trials.h"
 #include "worker/lab_context.h"
 
@@ -99,6 +100,7 @@ int run_bisect(const BisectOptions& options, const StopFd& stop) {
   const std::string kernel =
       record ? record->request().kernel
              : kernel_for_case(run, one.spec, effective_flavour(one.spec, run.flavour), stop);
+  reject_unused_kernel_config({record ? kernel : effective_flavour(one.spec, run.flavour)});
   const KernelBuilder builder(run.repository, stop,
                               record ? std::optional(record->request().source) : std::nullopt);
   BisectSteps series_steps = BisectSteps::read(builder, series, kernel);

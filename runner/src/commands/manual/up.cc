@@ -25,7 +25,9 @@
 #include "cli/command.h"
 #include "cli/inputs.h"
 #include "cli/prepare_run.h"
+#include "cluster/node_requirements.h"
 #include "commands/manual/lab_state.h"
+#include "kernel/custom_kernels.h"
 #include "run/activity_line.h"
 #include "run/kernel_choice.h"
 #include "run/run_trials.h"
@@ -116,6 +118,7 @@ UpOptions with_resolved_topology(UpOptions options) {
 
 /// Also replaces the kernel of `run` if it lacks a required option.
 void build_missing_image_and_kernels(RunOptions& run, const CaseSpec& spec, const StopFd& stop) {
+  reject_unused_kernel_config({run.flavour});
   run.flavour = kernel_for_case(run, spec, run.flavour, stop);
   prepare_run(run, stop, find_topology(run.topology).image);
   for (const std::string& kernel : kernel_flavours_for_case(run, spec)) {
@@ -124,6 +127,13 @@ void build_missing_image_and_kernels(RunOptions& run, const CaseSpec& spec, cons
       fail(ErrorKind::input, "{}", reason);
   }
   build_layers_for_case(run, spec, stop);
+}
+
+Cluster& start_lab_and_print_warnings(ManualLab& lab, const CaseSpec& spec) {
+  Cluster& cluster = lab.restore(spec);
+  for (const std::string& warning : requirement_warnings(cluster))
+    fmt::print(stderr, "o2lab: warning: {:.400}\n", warning);
+  return cluster;
 }
 
 /// The background lab process reports the result of its startup through a pipe, in a line that begins with
@@ -192,7 +202,7 @@ int lab_process_main(const UpOptions& options, UniqueFd reply) {
     const StopSignalHandler signals;
     ManualLab lab(options.run, signals.stop());
     const CaseSpec spec = case_spec_from_options(options);
-    Cluster& cluster = lab.restore(spec);
+    Cluster& cluster = start_lab_and_print_warnings(lab, spec);
     lab.accept_requests(spec);
     send_startup_reply(reply.get(),
                        {0, fmt::format("{} {}", lab.context().id(), lab.context().run_dir().native())});
@@ -268,7 +278,7 @@ static int run_command_in_temporary_lab(const UpOptions& given, const StopFd& st
   build_missing_image_and_kernels(options.run, spec, stop);
   try {
     ManualLab lab(options.run, stop);
-    Cluster& cluster = lab.restore(spec);
+    Cluster& cluster = start_lab_and_print_warnings(lab, spec);
     const LabRecord record = find_lab(lab.context().id(), options.run.repository);
     fmt::print(stderr, "o2lab: kernel {}, {}\n", to_truncated_line(record.kernel, 1000),
                record.cluster_description);

@@ -14,6 +14,7 @@
 #include "commands/repro/repro_bundle.h"
 #include "commands/repro/repro_each.h"
 #include "commands/repro/repro_strategy.h"
+#include "kernel/custom_kernels.h"
 #include "kernel/kernel_builder.h"
 #include "reproducer/reproducer_file.h"
 #include "run/admission.h"
@@ -30,9 +31,10 @@ struct ReproOptions {
   std::vector<std::string> patterns;  ///< IDs of bugs and paths of reproducers, or the path of one bundle
   RunOptions run = default_run_options();
   bool all = false;
-  bool both = false;       ///< also run the kernel without the bug
-  std::string bug_kernel;  ///< --kernel: the flavour to run on; if empty, the first one that bug.toml names
-  int bug_runs = 0;        ///< --repeat: the number of runs on each kernel; 0 means until the bug reproduces
+  bool both = false;  ///< also run the kernel without the bug
+  /// --kernel: the flavour to run on; if empty, the first one that bug.toml names
+  std::string bug_kernel = has_kernel_config_variable() ? "custom" : "";
+  int bug_runs = 0;  ///< --repeat: the number of runs on each kernel; 0 means until the bug reproduces
   int jobs = 1;
   int bundles_per_bug = 1;  ///< one is enough, because the kernels of a bug can be rebuilt in seconds
 };
@@ -111,6 +113,7 @@ Bug bug_of_reproducer(const fs::path& file, const std::string& kernel) {
   bug.title = file.native();
   bug.case_name = register_script(file);
   bug.reproducing_flavours = {kernel.empty() ? "debian" : kernel};
+  if (KernelRef(kernel).is_custom()) bug.bad_kernel.last_series_part = "none";
   bug.symptom.finding_regex = ".";
   bug.has_good_kernel = false;
   return bug;
@@ -152,6 +155,7 @@ static int run_repro(const ReproOptions& options, const StopFd& stop) {
          "repro: --both needs a bug.toml that names the fix: create one with `{} new-bug ID --from-c FILE`",
          invoked_program_name());
   if (options.patterns.empty() && !options.all) return list_bugs(options.run.repository);
+  reject_unused_kernel_config({options.bug_kernel});
   const std::vector<Bug> wanted = load_selected_bugs(options);
   if (wanted.empty())
     fail(ErrorKind::input, "--kernel {}: no bug in cases/bugs reproduces on this kernel", options.bug_kernel);

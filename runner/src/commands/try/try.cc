@@ -20,6 +20,7 @@
 #include "commands/try/try_patch.h"
 #include "commands/try/watched_folder.h"
 #include "kernel/builds.h"
+#include "kernel/custom_kernels.h"
 #include "kernel/kernel_ref.h"
 #include "run/kernel_choice.h"
 #include "run/run_trials.h"
@@ -30,7 +31,7 @@ namespace {
 
 struct TryArguments : RunArguments {
   std::vector<std::string> inputs;
-  std::string base = kDefaultBase;
+  std::string base = has_kernel_config_variable() ? "custom@none" : kDefaultBase;
   std::string watch;
   std::optional<Duration> fuzz_time;
   bool whole = false, json = false;
@@ -191,6 +192,7 @@ int watch_and_test_patch_mails(const fs::path& dir, const TrySetup& setup, bool 
 }
 
 int run_try(const TryArguments& arguments, const StopFd& stop) {
+  reject_unused_kernel_config({arguments.base});
   std::optional<ExternalSuite> suite;
   if (!arguments.suite.empty()) suite.emplace(arguments, stop);
   const RunArguments& options = suite ? suite->options() : arguments;
