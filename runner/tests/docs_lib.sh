@@ -52,7 +52,7 @@ problems_of_option_names() { # COMMAND ARGUMENT…
 is_excused() {
   local word
   [[ $2 != *'unknown option'* && $2 != *'no such command'* ]] || return 1
-  [[ $2 != 'o2lab: --resume '*': '* ]] || return 0
+  [[ $2 != 'o2lab: --resume '*': '* && $2 != *'/progress.jsonl: '* ]] || return 0
   [[ $1 != inline || ! $2 =~ required|requires|missing|'At least'|'--resume takes' ]] || return 0
   for word in "${@:3}"; do
     if is_placeholder "$word" && [[ $2 == *"$word"* ]]; then return 0; fi
