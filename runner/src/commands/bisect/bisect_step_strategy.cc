@@ -12,7 +12,6 @@
 #include "report/stored_runs.h"
 #include "report/text.h"
 #include "run/first_lines.h"
-#include "run/print_warnings.h"
 #include "stats/failure_rate.h"
 
 namespace o2lab {
@@ -41,7 +40,7 @@ std::optional<Trial> BisectStepStrategy::next_trial(const Trial*) {
 
 void BisectStepStrategy::on_result(const Trial& trial, CaseResult& result) {
   if (result.verdict == Verdict::skip && !was_skipped_by_its_body(result)) return;  // interrupted
-  print_warnings(result);
+  warning_printer_.print_new(result);
   const auto line = find_symptom(options_.symptom, result, run_dir_);
   const std::optional<CaseResult> retried = result_of_retried_attempts(result);
   if (retried)

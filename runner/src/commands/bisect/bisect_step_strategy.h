@@ -4,6 +4,7 @@
 
 #include "commands/bisect/bisect.h"
 #include "run/strategy.h"
+#include "run/warning_printer.h"
 
 namespace o2lab {
 
@@ -32,6 +33,7 @@ class BisectStepStrategy : public Strategy {
   int passed_trials_ = 0;
   int inconclusive_in_a_row_ = 0;
   std::optional<int> git_bisect_exit_code_;  ///< empty until the commit is judged
+  WarningPrinter warning_printer_;
 };
 
 }  // namespace o2lab

@@ -11,7 +11,6 @@
 #include "base/installed.h"
 #include "base/shell_words.h"
 #include "run/first_lines.h"
-#include "run/print_warnings.h"
 #include "stats/failure_rate.h"
 
 namespace o2lab {
@@ -170,7 +169,7 @@ void BisectStrategy::on_result(const Trial& trial, CaseResult& result) {
   result.name = case_.spec.name;
   result.flavour = kernels_.at(patches).name;
   if (stop_.raised() && !result.has_verdict()) return;
-  print_warnings(result);
+  warning_printer_.print_new(result);
   BisectTrial entry{
       patches,    name_of(result.verdict),     result.verdict == Verdict::pass ? "" : result.reason(),
       result.dir, to_seconds(result.waited()), {}};

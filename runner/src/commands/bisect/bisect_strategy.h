@@ -11,6 +11,7 @@
 #include "commands/bisect/bisect_record.h"
 #include "commands/bisect/bisect_steps.h"
 #include "run/strategy.h"
+#include "run/warning_printer.h"
 #include "stats/noisy_bisect.h"
 #include "worker/run_options.h"
 
@@ -88,6 +89,7 @@ class BisectStrategy : public Strategy {
       inconclusive_streaks_;  ///< the current streak of inconclusive trials, by step
   /// the steps, as numbers of patches, that are excluded until --resume because their trials had no verdict
   std::set<size_t> excluded_this_run_;
+  WarningPrinter warning_printer_;
 };
 
 }  // namespace o2lab

@@ -12,7 +12,6 @@
 #include "report/stored_runs.h"
 #include "report/text.h"
 #include "run/first_lines.h"
-#include "run/print_warnings.h"
 
 namespace o2lab {
 
@@ -54,7 +53,7 @@ std::optional<Trial> ReproStrategy::next_trial(const Trial*) {
 
 void ReproStrategy::on_result(const Trial& trial, CaseResult& result) {
   const bool bad = trial.side != 0;
-  print_warnings(result);
+  warning_printer_.print_new(result);
   const BugTally before = reproduction_.tally(bad);
   result.name += fmt::format("/{}", bad_or_good_label(bad));
   result = reproduction_.add_result(bad, std::move(result), run_dir_);

@@ -8,6 +8,7 @@
 #include "commands/repro/reproduction.h"
 #include "kernel/builds.h"
 #include "run/strategy.h"
+#include "run/warning_printer.h"
 #include "worker/run_options.h"
 
 namespace o2lab {
@@ -39,6 +40,7 @@ class ReproStrategy : public Strategy {
   const int max_runs_;  ///< the maximum number of runs on each kernel
   fs::path run_dir_;
   std::array<int, 2> started_runs_{};  ///< numbers of runs on the good and on the bad kernel
+  WarningPrinter warning_printer_;
 };
 
 }  // namespace o2lab

@@ -13,7 +13,6 @@
 #include "kernel/builds.h"
 #include "reproducer/reproducer_file.h"
 #include "run/first_lines.h"
-#include "run/print_warnings.h"
 #include "run/worker_pool.h"
 #include "suite/test_result.h"
 
@@ -141,7 +140,7 @@ void PatchStrategy::on_result(const Trial& trial, CaseResult& result) {
     kernels_.probes.add_probe_logs_from_dir(trial.test, run_dir_ / result.folder());
   if (patch_trial.applied_patch_count == 0 && !options_.is_suite)
     memory_.cache_base_result(keys_.at(trial.test), results);
-  print_warnings(result);
+  warning_printer_.print_new(result);
   fmt::print(stderr, "{}", progress_.format_finished_trial(patch_trial, result));
 }
 

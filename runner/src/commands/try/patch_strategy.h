@@ -12,6 +12,7 @@
 #include "commands/try/patch_progress.h"
 #include "run/rounds.h"
 #include "run/strategy.h"
+#include "run/warning_printer.h"
 #include "worker/run_options.h"
 
 namespace o2lab {
@@ -68,6 +69,7 @@ class PatchStrategy : public Strategy {
   std::map<std::string, std::string> keys_;  ///< the PatchCache key of each case, by case name
   fs::path run_dir_;
   std::vector<PatchTrial> started_;  ///< all trials that have started; Trial::side is an index into this list
+  WarningPrinter warning_printer_;
 };
 
 }  // namespace o2lab
