@@ -76,7 +76,7 @@ constexpr CommandRow kCommands[] = {
     {"fuzz", fuzz_command, "Find file system bugs with random programs, and shrink each to a reproducer"},
     {"repro", repro_command,
      "Reproduce a reported bug on a kernel that has it, or reproduce the failure in a bundle"},
-    {"new-case", new_case_command, "Create cases/NAME.cc from a template of a working case"},
+    {"new-case", new_case_command, "Create a case in C++ or bash from a working template"},
     {"new-bug", new_bug_command, "Create cases/bugs/ID from a template: bug.toml and case.cc"},
     heading("Examine results"),
     {"report", report_command,

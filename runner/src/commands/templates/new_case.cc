@@ -70,7 +70,7 @@ static int run_new_case(const NewCaseOptions& options) {
       file,
       fmt::format(fmt::runtime(options.as_script ? kScriptCaseTemplate : kCppCaseTemplate), camel_case(name)),
       options.as_script ? 0755 : 0644);
-  const fs::path guide = fs::weakly_canonical(repository_root() / "cases/README.md");
+  const fs::path guide = fs::weakly_canonical(repository_root() / "lab/docs/writing-cases.md");
   fmt::print("{}\nnext: {}{} run {}.{}\nmore: {}\n", file.native(),
              options.as_script || is_installed() ? "" : "make runner && ", invoked_program_name(),
              options.as_script ? "Script" : "Case", camel_case(name), guide.native());
