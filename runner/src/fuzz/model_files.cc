@@ -206,8 +206,11 @@ void FuzzModel::apply_attribute_call(ModelInode& inode) {
       permissions.uid = call_.offset;
       permissions.gid = call_.argument;
   }
+  // A file system may do nothing if the ACL stays the same, as ext4 does.
+  const bool sets_ctime =
+      call_.kind != Op::acl || (call_.argument != 0 && permissions != inode.permissions());
   inode.set_permissions(call_.node, permissions);
-  touch(inode, none, must_if(call_.kind != Op::acl || call_.argument != 0));
+  touch(inode, none, must_if(sets_ctime));
 }
 
 void FuzzModel::apply_lock(ModelInode& inode) {
