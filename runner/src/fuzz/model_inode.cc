@@ -145,6 +145,7 @@ std::optional<bool> ModelInode::has_xattr(int64_t index) const {
 }
 
 void ModelInode::write(int node, const ByteRun& run) {
+  if (run.offset < run.end) unsynced_gaps_.write({size(), run.offset, 1});
   data_.write(run);
   unsynced_writes_[run.byte].write({run.offset, run.end, 1});
   last_writers_.write({run.offset, run.end, node});
@@ -154,6 +155,7 @@ void ModelInode::write(int node, const ByteRun& run) {
 
 void ModelInode::resize(int node, int64_t new_size) {
   write(node, {new_size, size(), 0});
+  unsynced_gaps_.write({size(), new_size, 1});
   data_.resize(new_size);
   min_size_ = std::min(min_size_, new_size);
   max_size_ = std::max(max_size_, new_size);
@@ -191,6 +193,7 @@ void ModelInode::sync(int node, bool data_only) {
     synced_data_ = data_;
     unsynced_writes_.clear();
     last_writers_ = {};
+    unsynced_gaps_ = {};
     min_size_ = max_size_ = size();
   }
   for (const ByteRun& range : last_writers_.read(0, last_writers_.size()))
@@ -232,7 +235,7 @@ std::optional<FuzzFinding> ModelInode::file_mismatch(const ObservedFile& seen, i
 }
 
 std::vector<ByteRun> ModelInode::runs_in_synced_units(const std::vector<ByteRun>& runs, int64_t unit) const {
-  FileContents changed;
+  FileContents changed = unsynced_gaps_;
   const auto mark = [&](int64_t offset, int64_t end) {
     changed.write({offset / unit * unit, (end + unit - 1) / unit * unit, 1});
   };

@@ -100,7 +100,8 @@ class ModelInode {
   bool was_ever_locked = false;
 
  private:
-  /// Returns the parts of `runs` that are in units without an unsynced write or change of size.
+  /// Returns the parts of `runs` that are not in an unsynced gap, nor in a unit with an unsynced write or
+  /// change of size.
   std::vector<ByteRun> runs_in_synced_units(const std::vector<ByteRun>& runs, int64_t unit) const;
 
   FileContents data_;
@@ -113,6 +114,9 @@ class ModelInode {
   /// For each byte value, the ranges to which it was written since the last sync, as runs of 1.
   std::map<int64_t, FileContents> unsynced_writes_;
   FileContents last_writers_;  ///< the node that wrote each unsynced range last, as runs of its number
+  /// The ranges that an extension has skipped since the last sync, as runs of 1. A file system may have to
+  /// write zeros there, which a synchronous write further on does not sync.
+  FileContents unsynced_gaps_;
   int64_t min_size_ = 0, max_size_ = 0;
   std::set<int64_t> unsynced_xattrs_;
   bool has_unsynced_permissions_ = false;

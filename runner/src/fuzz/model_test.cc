@@ -189,6 +189,21 @@ TEST(FuzzModel, WithoutOrderedDataOnlyTheClustersOfUnsyncedWritesMayBeStale) {
   EXPECT_EQ(first_symptom({{8191, 1}, {8193, kStaleByte}}), "stale-data-after-crash");
 }
 
+TEST(FuzzModel, WithoutOrderedDataTheGapBeforeASynchronousWriteMayBeStale) {
+  const auto first_symptom = [](const std::string& before, const std::string& after, int64_t intact) {
+    return symptoms_of("node1 write a offset=0 length=100 byte=1\nnode1 fsync a\n" + before +
+                           "\nnode1 write a offset=16384 length=9 sync=1 byte=2\n" + after + "\npower-cut",
+                       Op::check, set_contents({{intact, 1}, {16384 - intact, kStaleByte}, {9, 2}}),
+                       "ocfs2 cluster=4096 options=data=writeback")
+        .at(0);
+  };
+  for (const char* before : {"", "node1 truncate a size=16384"}) {
+    EXPECT_THAT(first_symptom(before, "", 100), testing::Not(testing::EndsWith("-after-crash"))) << before;
+    EXPECT_EQ(first_symptom(before, "node1 fsync a", 100), "stale-data-after-crash") << before;
+  }
+  EXPECT_EQ(first_symptom("", "", 99), "stale-data-after-crash");
+}
+
 TEST(FuzzModel, OnlyGfs2MayKeepTheTimesInADirectWrite) {
   if (!HostFuzzTarget().is_ext4()) GTEST_SKIP() << "the host may have no direct I/O";
   const std::string program = "node1 direct-write a offset=0 length=4096 byte=1\nnode1 stat a";
