@@ -45,8 +45,8 @@ class PatchSummaryWriter {
     write_grown_costs();
     write_new_findings();
     write_other_differences();
-    if (answer_.fuzzing) write_fuzzing(*answer_.fuzzing);
     if (!answer_.linux_version.empty() && !found_.compared_cases.empty()) write_line_coverage();
+    if (answer_.fuzzing) write_fuzzing(*answer_.fuzzing);
     write_list("New compiler warnings:", answer_.compiler_warnings);
     out_.request_blank_line();
     findings_end_ = out_.lines().size();
@@ -298,6 +298,8 @@ class PatchSummaryWriter {
                            ? "It breaks a program that the fuzzer has found:"
                            : fmt::format("Inconclusive: the fuzzer has found this with {}:", subject()));
     quote(one.text);
+    if (one.state == not_compared)
+      return out_.add_paragraph("It has not been repeated on the base, which may have this bug too.");
     const auto& [without, with] = one.rates;
     out_.add_paragraph(one.state == masked_on_base
                            ? "The base may have this bug too, hidden by another failure of the program."
@@ -310,14 +312,21 @@ class PatchSummaryWriter {
     using enum PatchFuzzFinding::State;
     std::vector<std::string> entries;
     for (const PatchFuzzFinding& one : result.findings)
-      if (&one != fuzz_lead_ && one.state != also_on_base)
+      if (&one != fuzz_lead_ && one.state != also_on_base && one.state != not_compared)
         entries.push_back((one.state == regression ? "broken: " : "inconclusive: ") + one.text);
-    const size_t on_base = result.count(also_on_base);
-    const std::string summary =
-        fmt::format("The fuzzer ran {} on {} in {:.0f} s{}.{}",
+    std::string summary =
+        fmt::format("The fuzzer ran {} on {} in {:.0f} s{}.",
                     format_count_with_noun(static_cast<size_t>(result.programs), "program"),
-                    result.file_system, result.seconds, result.is_clean() ? " and found nothing new" : "",
-                    on_base == 0 ? "" : fmt::format(" The base has {} of its findings too.", on_base));
+                    result.file_system, result.seconds, result.is_clean() ? " and found nothing new" : "");
+    if (const size_t count = result.count(also_on_base); count > 0)
+      summary += fmt::format(" The base has {} of its findings too.", count);
+    if (const size_t count = result.count(not_compared); count > 0)
+      summary += fmt::format(" Not tried on the base: {}.", format_count_with_noun(count, "finding"));
+    size_t skipped = 0;
+    for (const auto& [bug, count] : result.skipped) skipped += static_cast<size_t>(count);
+    if (skipped > 0)
+      summary += fmt::format(" It skipped {} that resembled a known bug or an earlier finding.",
+                             format_count_with_noun(skipped, "failure"));
     if (!entries.empty())
       return write_list(fmt::format("{} Seen only with {}:", summary, subject()), entries);
     out_.request_blank_line();

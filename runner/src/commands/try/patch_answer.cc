@@ -60,7 +60,8 @@ nlohmann::json difference_json(const PatchDifference& one, int labs) {
 }
 
 nlohmann::json fuzzing_json(const PatchFuzzResult& result) {
-  constexpr std::array kStates{"regression", "inconclusive", "masked_on_base", "also_on_base"};
+  constexpr std::array kStates{"regression", "inconclusive", "masked_on_base", "not_compared",
+                               "also_on_base"};
   nlohmann::json findings = nlohmann::json::array();
   for (const PatchFuzzFinding& one : result.findings)
     findings.push_back({{"name", one.name},
@@ -70,11 +71,8 @@ nlohmann::json fuzzing_json(const PatchFuzzResult& result) {
                         {"script", one.script.native()},
                         {"with", rate_json(one.rates[kWithPatch])},
                         {"without", rate_json(one.rates[kWithoutPatch])}});
-  return {{"fs", result.file_system},
-          {"seconds", result.seconds},
-          {"programs", result.programs},
-          {"findings", findings},
-          {"failure", result.failure}};
+  return {{"fs", result.file_system}, {"seconds", result.seconds}, {"programs", result.programs},
+          {"findings", findings},     {"skipped", result.skipped}, {"failure", result.failure}};
 }
 
 }  // namespace

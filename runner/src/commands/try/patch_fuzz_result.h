@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -17,13 +18,14 @@ struct PatchFuzzFinding {
     regression,
     inconclusive,    ///< it has not occurred on the base, but too rarely with the patches to blame them
     masked_on_base,  ///< on the base, the program fails in another way
+    not_compared,    ///< no repetition on the base has finished
     also_on_base,
   };
-  std::string name = {};
+  std::string name = {};  ///< empty, like `script`, if the run ended before the finding was shrunk
   std::string text = {};  ///< the symptom and the first line of its details
   std::string program = {};
   fs::path script = {};
-  State state = State::inconclusive;
+  State state = State::not_compared;
   std::array<FailureRate, 2> rates = {};  ///< of the repetitions, by kWithoutPatch and kWithPatch
 };
 
@@ -32,6 +34,9 @@ struct PatchFuzzResult {
   double seconds = 0;
   int64_t programs = 0;
   std::vector<PatchFuzzFinding> findings = {};  ///< in the order of their states
+  /// The number of failures that the search has attributed to each known bug or earlier finding. They have
+  /// not run on the base.
+  std::map<std::string, int64_t> skipped = {};
   /// Why a part of the search did not run, or ended without a result. Empty if there is no such part.
   std::string failure = {};
 

@@ -48,16 +48,20 @@ void PatchFuzzer::run(WorkerPool& pool) {
 
 Trial PatchFuzzer::start_repetition(size_t index) {
   const FuzzBug& bug = state().bugs.at(index);
-  Comparison& comparison = comparisons_.at(index);
-  comparison.is_running = true;
-  const size_t side = comparison.next_side();
+  Repetitions& repetitions = repetitions_.at(index);
+  repetitions.is_running = true;
+  const size_t side = repetitions.comparison.next_side();
+  const auto pair = repetitions.comparison.rates().at(side).ran + 1;
+  // Trials from one checkpoint are not independent, so a race of the base could show on one kernel only. The
+  // first trial on the base is the only one for most findings, and no other trial shares its checkpoint.
   Trial trial{.test = kFuzzReplayCase + register_fuzz_cases(state().settings.file_system),
               .repetition = kFirstFuzzRepetition + repetition_count_++,
               .kernel = side == kWithPatch ? state().settings.kernel : base_run_.flavour,
+              .boots = side == kWithPatch || pair > 1,
               .as = camel_case(bug.name),
               .known_red = true,
               .side = static_cast<int>(index),
-              .label = fmt::format("{}, pair {}", label_of(side), comparison.rates.at(side).ran + 1)};
+              .label = fmt::format("{}, pair {}", label_of(side), pair)};
   write_file(fuzz_trial_file(trial_dir_, base_run_.seed + trial.repetition),
              json_text(nlohmann::json{{"program", bug.shrunk.program}}));
   return trial;
@@ -66,8 +70,9 @@ Trial PatchFuzzer::start_repetition(size_t index) {
 std::optional<Trial> PatchFuzzer::next_trial(const Trial* last) {
   if (has_stopped_) return std::nullopt;
   for (size_t index = 0; index < state().bugs.size(); ++index)
-    if (const Comparison& comparison = comparisons_[index];
-        state().bugs[index].is_confirmed.has_value() && !comparison.is_running && !comparison.is_done)
+    if (const Repetitions& one = repetitions_.at(index); state().bugs[index].is_confirmed.has_value() &&
+                                                         !one.is_running && !one.is_abandoned &&
+                                                         !one.comparison.is_done())
       return start_repetition(index);
   std::optional<Trial> trial = FuzzStrategy::next_trial(last);
   if (trial) {
@@ -79,71 +84,92 @@ std::optional<Trial> PatchFuzzer::next_trial(const Trial* last) {
 
 void PatchFuzzer::on_result(const Trial& trial, CaseResult& result) {
   result.flavour = trial.kernel;  // a result from a dead worker has no kernel yet
-  if (trial.repetition < kFirstFuzzRepetition) {
-    FuzzStrategy::on_result(trial, result);
-    if (!trial.test.starts_with(kFuzzSearchCase) || result.verdict == Verdict::pass) return;
-    if (failure_.empty()) failure_ = result.reason();
-    // Every further search would be skipped for the same reason.
-    has_stopped_ = has_stopped_ || result.verdict == Verdict::skip;
-    return;
-  }
-  const auto index = static_cast<size_t>(trial.side);
-  Comparison& comparison = comparisons_.at(index);
-  comparison.is_running = false;
   const fs::path file = fuzz_trial_file(trial_dir_, base_run_.seed + trial.repetition);
   const nlohmann::json output = parse_json(read_file(file));
+  if (trial.repetition < kFirstFuzzRepetition) return on_fuzzer_result(trial, output, result);
   fs::remove(file);
+  const auto index = static_cast<size_t>(trial.side);
+  repetitions_.at(index).is_running = false;
   fmt::print(stderr, "o2lab: {} ({}): {} after {}\n", result.full_name(), trial.label,
              name_of(result.verdict), human(result.waited()));
   if (output.value("finished", false))
-    add_repetition(state().bugs.at(index), comparison, output.at("findings").get<std::vector<FuzzFinding>>());
+    add_repetition(index, output.at("findings").get<std::vector<FuzzFinding>>());
   else
-    comparison.is_done = true;
+    repetitions_.at(index).is_abandoned = true;
 }
 
-void PatchFuzzer::add_repetition(FuzzBug& bug, Comparison& comparison, const std::vector<FuzzFinding>& seen) {
-  using enum PatchFuzzFinding::State;
-  const auto family_of = [](const FuzzFinding& one) { return symptom_family(one.symptom); };
-  const auto is_other_failure = [&](const FuzzFinding& one) {
-    return std::ranges::count(bug.shrunk.symptoms, family_of(one), symptom_family) == 0;
-  };
-  // A kernel report ends a repetition, so a finding that followed the report in the search cannot show.
-  const bool fails = std::ranges::any_of(seen, [&](const FuzzFinding& one) {
-    return family_of(one) == family_of(bug.shrunk.finding) ||
-           (one.symptom.starts_with("kernel-") && !is_other_failure(one));
-  });
-  const size_t side = comparison.next_side();
-  FailureRate& rate = comparison.rates.at(side);
-  ++rate.ran;
-  rate.failed += fails ? 1 : 0;
-  if (side == kWithoutPatch) {
-    if (fails || std::ranges::any_of(seen, is_other_failure))
-      comparison.state = fails ? also_on_base : masked_on_base;
-    bug.fails_on_reference = comparison.state == masked_on_base ? std::nullopt : std::optional(fails);
-    write_bug_folder(folder_of(bug), bug, patched_, kBaseLabel);
-  } else {
-    comparison.test.add_pair(false, fails);
-    if (comparison.test.confidence_that_rates_differ() >= kPatchConfidence) comparison.state = regression;
-    comparison.is_done = rate.ran >= (rate.failed > 0 ? trials_.max_pairs : trials_.max_pairs / 4);
+void PatchFuzzer::on_fuzzer_result(const Trial& trial, const nlohmann::json& output, CaseResult& result) {
+  FuzzStrategy::on_result(trial, result);
+  if (!trial.test.starts_with(kFuzzSearchCase)) {
+    for (size_t index = 0; index < repetitions_.size(); ++index)
+      if (camel_case(state().bugs[index].name) == trial.as && output.value("finished", false))
+        repetitions_[index].comparison.add_confirmation(
+            output.at("findings").get<std::vector<FuzzFinding>>());
+    return;
   }
-  comparison.is_done = comparison.is_done || comparison.state != inconclusive;
-  has_stopped_ = has_stopped_ || (comparison.state == regression && !trials_.keep_going);
+  add_new_findings(output.at("job").get<FuzzJob>());
+  if (result.verdict == Verdict::pass) return;
+  if (failure_.empty()) failure_ = result.reason();
+  // Every further search would be skipped for the same reason.
+  has_stopped_ = has_stopped_ || result.verdict == Verdict::skip;
+}
+
+void PatchFuzzer::add_new_findings(const FuzzJob& job) {
+  for (const auto& [bug, count] : job.counters.hits) skipped_[bug] += count;
+  // FuzzState merges findings that resemble each other, but the patches may cause only one of them.
+  std::vector<FuzzBug>& bugs = state().bugs;
+  for (const ShrunkFinding& shrunk : job.shrunk) {
+    const auto is_same = [&](const FuzzBug& bug) {
+      return bug.shrunk.finding.symptom == shrunk.finding.symptom &&
+             text_of(bug.shrunk.program) == text_of(shrunk.program);
+    };
+    if (std::ranges::any_of(bugs, is_same)) continue;
+    std::string name = name_of(shrunk);
+    for (int suffix = 2; std::ranges::count(bugs, name, &FuzzBug::name) > 0; ++suffix)
+      name = fmt::format("{}-{}", name_of(shrunk), suffix);
+    bugs.push_back({name, shrunk});
+    write_bug_folder(folder_of(bugs.back()), bugs.back(), patched_, kBaseLabel);
+  }
+  add_missing_repetitions();
+}
+
+void PatchFuzzer::add_missing_repetitions() {
+  while (repetitions_.size() < state().bugs.size())
+    repetitions_.push_back({FuzzComparison(state().bugs[repetitions_.size()].shrunk, trials_.max_pairs)});
+}
+
+void PatchFuzzer::add_repetition(size_t index, const std::vector<FuzzFinding>& seen) {
+  using enum PatchFuzzFinding::State;
+  FuzzComparison& comparison = repetitions_.at(index).comparison;
+  comparison.add_repetition(seen);
+  const PatchFuzzFinding::State now = comparison.state();
+  FuzzBug& bug = state().bugs.at(index);
+  bug.shrunk.finding = comparison.finding();
+  bug.fails_on_reference = now == masked_on_base ? std::nullopt : std::optional(now == also_on_base);
+  write_bug_folder(folder_of(bug), bug, patched_, kBaseLabel);
+  has_stopped_ = has_stopped_ || (now == regression && !trials_.keep_going);
 }
 
 PatchFuzzResult PatchFuzzer::findings() {
+  add_missing_repetitions();  // FuzzStrategy::on_result() can throw after it has added a bug
+  // FuzzCounters::programs includes the programs whose volume could not be formatted or mounted.
   PatchFuzzResult out{.file_system = state().settings.file_system,
                       .seconds = state().elapsed_seconds,
-                      .programs = state().counters.programs,
+                      .programs = state().counters.calls > 0 ? state().counters.programs : 0,
+                      .skipped = skipped_,
                       .failure = failure_};
   for (size_t index = 0; index < state().bugs.size(); ++index) {
     const FuzzBug& bug = state().bugs[index];
+    const FuzzComparison& comparison = repetitions_[index].comparison;
     out.findings.push_back({.name = bug.name,
                             .text = first_line(bug.shrunk.finding.text()),
                             .program = text_of(bug.shrunk.program),
                             .script = folder_of(bug) / "steps.sh",
-                            .state = comparisons_[index].state,
-                            .rates = comparisons_[index].rates});
+                            .state = comparison.state(),
+                            .rates = comparison.rates()});
   }
+  for (const FuzzSuspect& suspect : state().suspects)
+    out.findings.push_back({.text = first_line(suspect.finding.text()), .program = text_of(suspect.program)});
   std::ranges::stable_sort(out.findings, {}, &PatchFuzzFinding::state);
   return out;
 }

@@ -4,9 +4,8 @@
 #pragma once
 
 #include "campaign/fuzz_strategy.h"
-#include "commands/try/patch_fuzz_result.h"
+#include "commands/try/fuzz_comparison.h"
 #include "commands/try/patch_trials.h"
-#include "stats/sequential.h"
 
 namespace o2lab {
 
@@ -27,26 +26,24 @@ class PatchFuzzer : public FuzzStrategy {
   PatchFuzzResult findings();
 
  private:
-  /// The repetitions of one finding. Each pair starts on the base, where most findings fail too.
-  struct Comparison {
-    PatchFuzzFinding::State state = PatchFuzzFinding::State::inconclusive;
-    std::array<FailureRate, 2> rates = {};
-    SequentialRateTest test = {};
-    bool is_running = false, is_done = false;
-    size_t next_side() const {
-      return rates[kWithoutPatch].ran > rates[kWithPatch].ran ? kWithPatch : kWithoutPatch;
-    }
+  struct Repetitions {
+    FuzzComparison comparison;
+    bool is_running = false, is_abandoned = false;
   };
 
   std::string label_of(size_t side) const;
   Trial start_repetition(size_t index);
-  void add_repetition(FuzzBug& bug, Comparison& comparison, const std::vector<FuzzFinding>& seen);
+  void on_fuzzer_result(const Trial& trial, const nlohmann::json& output, CaseResult& result);
+  void add_new_findings(const FuzzJob& job);
+  void add_missing_repetitions();
+  void add_repetition(size_t index, const std::vector<FuzzFinding>& seen);
 
   const RunOptions& base_run_;
   const KernelBuild patched_;
   const PatchTrialScheduler::Options trials_;
   fs::path trial_dir_;
-  std::map<size_t, Comparison> comparisons_;  ///< by index in FuzzState::bugs
+  std::vector<Repetitions> repetitions_;  ///< one for each of FuzzState::bugs
+  std::map<std::string, int64_t> skipped_;
   unsigned repetition_count_ = 0;
   std::string failure_;
   bool has_stopped_ = false;

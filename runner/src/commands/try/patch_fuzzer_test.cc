@@ -16,7 +16,7 @@ using testing::StartsWith;
 /// Runs `o2lab try --fuzz` with one case and one search job. The kernels are named "base" and "patched".
 class PatchFuzzerTest : public StrategyTest {
  protected:
-  /// Returns the symptom of the found program in a trial, or an empty string if the program passes.
+  /// Returns the symptoms of the found program in a trial, separated by spaces.
   using Symptom = std::function<std::string(const Trial&)>;
 
   PatchFuzzerTest() {
@@ -65,16 +65,13 @@ class PatchFuzzerTest : public StrategyTest {
     output["findings"] = nlohmann::json::array();
     if (output.contains("job")) {
       EXPECT_EQ(trial.kernel, "patched");
-      FuzzJob job{.counters = {.programs = 30}};
-      if (symptom)
-        job.shrunk.push_back({parse_fuzz_program("volume ocfs2\nnode1 punch a length=1"),
-                              {"wrong-data", "1 byte is wrong\nnode1: a stack"},
-                              {"wrong-data", "fsck-fails", "kernel-OCFS2-ERROR"},
-                              40,
-                              true});
+      FuzzJob job{.counters = {.programs = 30, .calls = 900}};
+      if (symptom) job.shrunk = {found_};
+      if (change_job_) change_job_(job);
       output["job"] = job;
-    } else if (const std::string seen = symptom(trial); !seen.empty()) {
-      output["findings"].push_back(FuzzFinding{seen, ""});
+    } else {
+      for (const std::string& seen : split_words(symptom(trial)))
+        output["findings"].push_back(FuzzFinding{seen, "in a repetition"});
     }
     const bool dies = dies_ && dies_(trial);
     output["finished"] = !dies;
@@ -82,14 +79,20 @@ class PatchFuzzerTest : public StrategyTest {
     return dies ? timed_out() : passed();
   }
 
-  static Symptom on_base(const std::string& symptom) {
-    return [symptom](const Trial& trial) { return trial.kernel == "base" ? symptom : "wrong-data"; };
+  static Symptom on_base(const std::string& symptom, const std::string& with_patch = "wrong-data") {
+    return [=](const Trial& trial) { return trial.kernel == "base" ? symptom : with_patch; };
   }
   std::string text() const { return conclusion_.files.at("answer.txt"); }
   nlohmann::json fuzzing() const { return parse_json(conclusion_.files.at("try.json")).at("fuzzing"); }
 
   const RegisteredCase case_ = fake_case("Mount");
   RunOptions run_;
+  ShrunkFinding found_{parse_fuzz_program("volume ocfs2\nnode1 punch a length=1"),
+                       {"wrong-data", "1 byte is wrong\nnode1: a stack"},
+                       {"wrong-data"},
+                       40,
+                       true};
+  std::function<void(FuzzJob&)> change_job_;
   bool breaks_case_ = false, keep_going_ = false;
   std::function<bool(const Trial&)> dies_;
   PatchTestResult answer_;
@@ -122,7 +125,7 @@ The fuzzer ran 30 programs on ocfs2 in 0 s.
 }
 
 TEST_F(PatchFuzzerTest, FindingThatTheBaseHasTooIsNotBlamedOnThePatch) {
-  EXPECT_EQ(try_patch(on_base("stale-data")), 0);
+  EXPECT_EQ(try_patch(on_base("wrong-data")), 0);
   EXPECT_EQ(fuzzing().at("findings").at(0).at("state"), "also_on_base");
 }
 
@@ -144,13 +147,119 @@ TEST_F(PatchFuzzerTest, FindingThatDoesNotRecurIsNamedAndInconclusive) {
 TEST_F(PatchFuzzerTest, OtherFailureOnTheBaseIsInconclusiveUnlessThePatchedKernelHasItToo) {
   EXPECT_EQ(try_patch(on_base("punch-hangs")), 4);
   EXPECT_EQ(fuzzing().at("findings").at(0).at("state"), "masked_on_base");
-  EXPECT_EQ(try_patch(on_base("fsck-fails")), 1);
+  EXPECT_EQ(try_patch(on_base("fsck-fails", "wrong-data fsck-fails")), 1);
 }
 
 TEST_F(PatchFuzzerTest, KernelReportThatCameWithTheFindingStandsForIt) {
+  found_.symptoms = {"wrong-data", "fsck-fails", "kernel-OCFS2-ERROR"};
   EXPECT_EQ(try_patch([](const Trial&) { return "kernel-OCFS2-ERROR"; }), 0);
   EXPECT_EQ(try_patch([](const Trial& trial) { return trial.kernel == "base" ? "" : "kernel-OCFS2-ERROR"; }),
             1);
+}
+
+TEST_F(PatchFuzzerTest, SimilarSymptomOnTheBaseDoesNotClearThePatch) {
+  EXPECT_EQ(try_patch(on_base("wrong-size")), 4);
+  found_.finding.symptom = "fsck-EXTENT_OVERLAP";
+  found_.symptoms = {"fsck-EXTENT_OVERLAP"};
+  EXPECT_EQ(try_patch(on_base("fsck-orphan", "fsck-EXTENT_OVERLAP")), 4);
+  EXPECT_EQ(try_patch(on_base("fsck-orphan", "fsck-EXTENT_OVERLAP fsck-orphan")), 1);
+}
+
+TEST_F(PatchFuzzerTest, RaceOfTheBaseMayChangeItsSymptom) {
+  int base_runs = 0;
+  EXPECT_EQ(try_patch([&](const Trial& trial) {
+              return trial.kernel == "base" && ++base_runs < 3 ? "lost-data" : "wrong-data";
+            }),
+            0);
+  found_.finding.symptom = "punch-hangs";
+  found_.symptoms = {"punch-hangs"};
+  EXPECT_EQ(try_patch(on_base("umount-hangs", "write-hangs")), 0);
+}
+
+TEST_F(PatchFuzzerTest, FurtherSymptomWithThePatchIsARegression) {
+  EXPECT_EQ(try_patch(on_base("wrong-data", "wrong-data fsck-INODE_COUNT")), 1);
+  EXPECT_THAT(text(), HasSubstr("has found:\n\n  fsck-INODE_COUNT: in a repetition\n"));
+  EXPECT_THAT(text(), HasSubstr("failed 5 of 5 times with the patch, 0 of 5 without"));
+  EXPECT_THAT(read_file(run_dir_ / "findings/wrong-data-punch/bug.toml"), HasSubstr("fsck-INODE_COUNT"));
+}
+
+TEST_F(PatchFuzzerTest, SingleCrashWithThePatchIsNotClearedByAnotherBugOfTheBase) {
+  int patched_runs = 0;
+  EXPECT_EQ(try_patch([&](const Trial& trial) {
+              return trial.kernel == "patched" && ++patched_runs == 1 ? "kernel-BUG" : "wrong-data";
+            }),
+            4);
+  EXPECT_THAT(text(), HasSubstr("with the patch:\n\n  kernel-BUG: "));
+}
+
+TEST_F(PatchFuzzerTest, FindingThatResemblesABugOfTheBaseIsComparedToo) {
+  ShrunkFinding similar = found_;
+  similar.program = parse_fuzz_program("volume ocfs2\nnode1 punch a length=2");
+  ASSERT_TRUE(is_duplicate_of(found_, similar));
+  change_job_ = [&](FuzzJob& job) { job.shrunk = {found_, similar, found_}; };
+  EXPECT_EQ(try_patch([](const Trial& trial) {
+              return trial.kernel == "base" && trial.as != "WrongDataPunch" ? "" : "wrong-data";
+            }),
+            1);
+  EXPECT_THAT(text(), HasSubstr("findings/wrong-data-punch-2/steps.sh"));
+  EXPECT_EQ(fuzzing().at("findings").size(), 2U);
+}
+
+TEST_F(PatchFuzzerTest, RaceThatDependsOnTheCheckpointIsNotBlamedOnThePatch) {
+  const auto passes_from_checkpoint_of_base = [](const Trial& trial) {
+    return trial.kernel == "base" && !trial.boots ? "" : "wrong-data";
+  };
+  const auto fails_from_patched_checkpoint = [](const Trial& trial) {
+    return trial.kernel == "patched" && !trial.boots ? "wrong-data" : "";
+  };
+  EXPECT_EQ(try_patch(passes_from_checkpoint_of_base), 0);
+  EXPECT_EQ(try_patch(fails_from_patched_checkpoint), 4);
+}
+
+TEST_F(PatchFuzzerTest, FindingThatNeverRanOnTheBaseIsNotCalledNew) {
+  change_job_ = [&](FuzzJob& job) {
+    job.shrunk.push_back({found_.program, {"wrong-xattr", "a bug of the base"}, {"wrong-xattr"}, 40, true});
+  };
+  EXPECT_EQ(try_patch(on_base("")), 1);
+  EXPECT_THAT(text(), testing::Not(HasSubstr("wrong-xattr")));
+  EXPECT_THAT(text(), HasSubstr("Not tried on the base: 1"));
+  EXPECT_EQ(fuzzing().at("findings").at(1).at("state"), "not_compared");
+}
+
+TEST_F(PatchFuzzerTest, InterruptedRunNamesTheFindingThatIsNotShrunkYet) {
+  change_job_ = [&](FuzzJob& job) {
+    job.suspects.push_back({found_.program, found_.program, {"kernel-BUG", "node 1: kernel BUG"}, true});
+    stop_.raise();
+  };
+  EXPECT_EQ(try_patch(nullptr), 4);
+  EXPECT_THAT(text(), HasSubstr("  kernel-BUG: node 1: kernel BUG\n\nIt has not been repeated on the base"));
+  EXPECT_THAT(text(), testing::Not(HasSubstr("nothing new")));
+}
+
+TEST_F(PatchFuzzerTest, SearchThatCannotMountOnEitherKernelIsInconclusive) {
+  found_.finding.symptom = "mount-fails-EINVAL";
+  found_.symptoms = {"mount-fails-EINVAL"};
+  change_job_ = [](FuzzJob& job) { job.counters.calls = 0; };
+  EXPECT_EQ(try_patch([](const Trial&) { return "mount-fails-EINVAL"; }), 4);
+  EXPECT_THAT(text(), StartsWith("Inconclusive: the fuzzer has run no program."));
+}
+
+TEST_F(PatchFuzzerTest, FailuresThatTheSearchSkipsAreCounted) {
+  change_job_ = [](FuzzJob& job) { job.counters.hits = {{"one-bug", 2}, {"other-bug", 5}}; };
+  EXPECT_EQ(try_patch(nullptr), 0);
+  EXPECT_THAT(text(), HasSubstr("skipped 7 failures"));
+  EXPECT_EQ(fuzzing().at("skipped").at("other-bug"), 5);
+}
+
+TEST_F(PatchFuzzerTest, UnexecutedLinesFollowTheVerdictThatRefersToThem) {
+  ASSERT_EQ(try_patch(nullptr), 0);
+  LineCoverage& line = answer_.changed_line_coverage.emplace_back();
+  line.changed_line.file = "fs/ocfs2/file.c";
+  line.changed_line.line = 7;
+  line.fully_probed = true;
+  answer_.linux_version = "6.12";
+  EXPECT_THAT(format_patch_summary(answer_),
+              HasSubstr("without it.\n\n  fs/ocfs2/file.c:7\n\nThe fuzzer ran"));
 }
 
 TEST_F(PatchFuzzerTest, TrialThatDoesNotFinishIsInconclusive) {

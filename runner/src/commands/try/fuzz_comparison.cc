@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "commands/try/fuzz_comparison.h"
+
+#include "commands/try/patch_trials.h"
+#include "stats/sequential.h"
+
+namespace o2lab {
+
+namespace {
+
+/// Which call hangs depends on timing. Other symptoms are compared exactly, because a family such as "any
+/// complaint of fsck" covers many bugs.
+std::string symptom_to_compare(const FuzzFinding& finding) {
+  return finding.symptom.ends_with("-hangs") ? "hangs" : finding.symptom;
+}
+
+bool is_kernel_report(const FuzzFinding& finding) {
+  return finding.symptom.starts_with("kernel-");
+}
+
+bool have_common_symptom(const std::set<std::string>& some, const std::set<std::string>& others) {
+  return std::ranges::any_of(some, [&](const std::string& one) { return others.contains(one); });
+}
+
+}  // namespace
+
+FuzzComparison::FuzzComparison(const ShrunkFinding& shrunk, unsigned max_pairs)
+    : max_pairs_(max_pairs), in_search_{symptom_to_compare(shrunk.finding)}, with_patch_{shrunk.finding} {
+  for (const std::string& symptom : shrunk.symptoms)
+    if (const FuzzFinding other{symptom, "seen together with " + shrunk.finding.symptom};
+        in_search_.insert(symptom_to_compare(other)).second)
+      with_patch_.push_back(other);
+}
+
+FuzzComparison::Symptoms FuzzComparison::add_patched_findings(const std::vector<FuzzFinding>& seen) {
+  // A kernel report ends a repetition. Whether its consequences still show depends on timing.
+  const auto report = std::ranges::find_if(seen, is_kernel_report);
+  Symptoms out;
+  for (const FuzzFinding& one : report == seen.end() ? seen : std::vector<FuzzFinding>{*report}) {
+    const std::string symptom = symptom_to_compare(one);
+    out.insert(symptom);
+    const auto earlier = std::ranges::find(with_patch_, symptom, symptom_to_compare);
+    if (earlier == with_patch_.end())
+      with_patch_.push_back(one);
+    else if (earlier != with_patch_.begin())
+      *earlier = one;  // the search keeps the details only of its first finding
+  }
+  return out;
+}
+
+void FuzzComparison::add_confirmation(const std::vector<FuzzFinding>& seen) {
+  add_patched_findings(seen);
+}
+
+void FuzzComparison::add_repetition(const std::vector<FuzzFinding>& seen) {
+  if (next_side() == kWithPatch) return repetitions_[kWithPatch].push_back(add_patched_findings(seen));
+  Symptoms& symptoms = repetitions_[kWithoutPatch].emplace_back();
+  for (const FuzzFinding& one : seen) {
+    symptoms.insert(symptom_to_compare(one));
+    // The search goes on after a file system error, but a repetition cannot show what followed the error.
+    if (is_kernel_report(one) && in_search_.contains(one.symptom))
+      symptoms.insert(in_search_.begin(), in_search_.end());
+  }
+  on_base_.insert(symptoms.begin(), symptoms.end());
+}
+
+size_t FuzzComparison::next_side() const {
+  return repetitions_[kWithoutPatch].size() > repetitions_[kWithPatch].size() ? kWithPatch : kWithoutPatch;
+}
+
+FuzzComparison::Symptoms FuzzComparison::symptoms_with_patch() const {
+  Symptoms out;
+  for (const FuzzFinding& one : with_patch_) out.insert(symptom_to_compare(one));
+  return out;
+}
+
+FuzzComparison::Symptoms FuzzComparison::symptoms_only_with_patch() const {
+  Symptoms out = symptoms_with_patch();
+  std::erase_if(out, [&](const std::string& symptom) { return on_base_.contains(symptom); });
+  return out;
+}
+
+PatchFuzzFinding::State FuzzComparison::state() const {
+  using enum PatchFuzzFinding::State;
+  if (repetitions_[kWithoutPatch].empty()) return not_compared;
+  const Symptoms only_with_patch = symptoms_only_with_patch();
+  if (only_with_patch.empty()) return also_on_base;
+  if (!std::ranges::includes(symptoms_with_patch(), on_base_)) return masked_on_base;
+  SequentialRateTest test;
+  for (const Symptoms& symptoms : repetitions_[kWithPatch])
+    test.add_pair(false, have_common_symptom(symptoms, only_with_patch));
+  return test.confidence_that_rates_differ() >= kPatchConfidence ? regression : inconclusive;
+}
+
+bool FuzzComparison::is_done() const {
+  using enum PatchFuzzFinding::State;
+  const PatchFuzzFinding::State now = state();
+  if (now == regression || now == also_on_base) return true;
+  // A masked finding is repeated too, because a race of the base can have another symptom in each run.
+  const FailureRate rate = rates()[kWithPatch];
+  return rate.ran >= (now == inconclusive && rate.failed > 0 ? max_pairs_ : (max_pairs_ + 3) / 4);
+}
+
+const FuzzFinding& FuzzComparison::finding() const {
+  const auto first_new = std::ranges::find_if(
+      with_patch_, [&](const FuzzFinding& one) { return !on_base_.contains(symptom_to_compare(one)); });
+  return first_new == with_patch_.end() ? with_patch_.front() : *first_new;
+}
+
+std::array<FailureRate, 2> FuzzComparison::rates() const {
+  Symptoms counted = symptoms_only_with_patch();
+  if (counted.empty()) counted = symptoms_with_patch();
+  std::array<FailureRate, 2> out{};
+  for (const size_t side : {kWithoutPatch, kWithPatch})
+    for (const Symptoms& symptoms : repetitions_.at(side)) {
+      ++out.at(side).ran;
+      out.at(side).failed += have_common_symptom(symptoms, counted) ? 1 : 0;
+    }
+  return out;
+}
+
+}  // namespace o2lab
