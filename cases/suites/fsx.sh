@@ -5,7 +5,8 @@
 # Ready: configured
 # Timeout: 14400
 fsx=${XFSTESTS-}/ltp/fsx
-[[ ${XFSTESTS-} && -x $fsx ]] || { echo "$fsx: no such program: set XFSTESTS to the directory of a built xfstests" >&2; exit 1; }
+fail() { echo "$1" >&2 && exit 1; }
+[[ ${XFSTESTS-} && -f $fsx && -x $fsx ]] || fail "$fsx: no such program: set XFSTESTS to the directory of a built xfstests"
 formats=('-b 4096 -C 4096' '-b 1024 -C 65536' '-b 4096 -C 16384 --fs-features=nosparse,nounwritten,norefcount')
 [[ -z ${FORMAT-} ]] || formats=("$FORMAT")
 case_dir=$(dirname "$O2LAB_TRACE")
@@ -26,16 +27,25 @@ for format in "${formats[@]}"; do
     /dev/shared0 $(((128 << 20) / block))" >/dev/null
   nodes 'mount -t ocfs2 -o localalloc=4 /dev/shared0 /mnt'
   node1 touch /mnt/file
-  node2 -n 'until [ -e /run/stop ]; do cat /mnt/file >/dev/null || exit; sleep 0.05; done; rm /run/stop' &
+  node2 -n 'until [ -e /run/stop ]; do cksum </mnt/file || exit; sleep 0.05; done >/run/reads; rm /run/stop' &
+  reader=$!
+  wait_until 60 node2 test -s /run/reads
   status=0
-  node1 "LD_LIBRARY_PATH=/run/fsx /run/fsx/fsx -q -S ${SEED:-1} -N ${OPERATIONS:-2000} -P /run/fsx ${FSX_OPTIONS-} /mnt/file" || status=$?
+  node1 "LD_LIBRARY_PATH=/run/fsx /run/fsx/fsx -q -S ${SEED:-1} -N ${OPERATIONS:-2000} -P /run/fsx ${FSX_OPTIONS-} /mnt/file" |
+    tee "$case_dir/fsx.log" || status=$?
   node2 touch /run/stop
-  wait
   if ((status != 0)); then
     copy node1:/run/fsx/file.fsxops "$case_dir/" || true
-    echo "fsx exited with $status on the format $format" >&2
-    exit 1
+    wait
+    fail "fsx exited with $status on the format $format"
   fi
+  wait "$reader" || fail "node2 could not read the file on the format $format"
+  grep -qE 'All ([1-9][0-9]* )?operations completed' "$case_dir/fsx.log" ||
+    fail "$fsx has completed no operation: check the program, OPERATIONS and FSX_OPTIONS"
+  # The reader can see the empty file before fsx starts, and the final contents after it has ended.
+  versions=$(node2 'sort -u /run/reads | wc -l; rm /run/reads')
+  echo "node2 has read $versions versions of the file"
+  ((versions > 2)) || fail "node2 did not read the file while fsx ran on the format $format: raise OPERATIONS"
   expect "$(node1 md5sum /mnt/file)" node2 md5sum /mnt/file
   # fsck.ocfs2 aborts on a file that shares clusters with itself (cases/bugs/fsck-aborts-after-dedupe), and calls space that is
   # preallocated past EOF an error. So it only checks that all space of the file is freed.
