@@ -37,6 +37,7 @@ case $* in
     mkdir -p "$2/1" && echo '{"text":"interrupted: the time budget is used up"}' >"$2/1/progress.jsonl"
     exit
     ;;
+  run*/cases/suites/fsx.sh) echo "fsx of $XFSTESTS" && exit 1 ;;
   run*) ;;
   *) exec "$REAL_O2LAB" "$@" ;;
 esac
@@ -215,6 +216,11 @@ echo 'suites | suites | stock | |' >"$tmp/suites-table"
 mkdir -p "$tmp/suites/pjdfstest"
 SUITES=$tmp/suites "${launcher[@]}" --dir "$tmp/suite-nights" --table "$tmp/suites-table" pjdfstest >"$tmp/out" 2>&1 || true
 check 'a suite that the budget interrupts has not passed' grep -q '^suites: pjdfstest: interrupted' "$tmp/out"
+SUITES=$tmp/suites "${launcher[@]}" --dir "$tmp/fsx-skipped" --table "$tmp/suites-table" fsx >"$tmp/out" 2>&1 || true
+check 'fsx is skipped without xfstests' grep -q '^suites: fsx: skip: .*SUITES/xfstests$' "$tmp/out"
+mkdir "$tmp/suites/xfstests"
+SUITES=$tmp/suites "${launcher[@]}" --dir "$tmp/fsx-nights" --table "$tmp/suites-table" fsx >"$tmp/out" 2>&1 || true
+check 'fsx runs from the xfstests of the user' grep -qxF "suites: fsx: fail: fsx of $tmp/suites/xfstests" "$tmp/out"
 
 # The CI report of a night in which nothing is new, because the nodes did not start in the night before either.
 mkdir -p "$tmp"/ci/{build/runner,night/shard-0/leg/latest} "$tmp/artifacts/work"

@@ -134,13 +134,18 @@ run_one_tool_test() {
 
 run_tools() { run_each_item run_one_tool_test; }
 
-list_suites() { printf 'item %s\n' pjdfstest ocfs2-test xfstests; }
+list_suites() { printf 'item %s\n' pjdfstest ocfs2-test xfstests fsx; }
 
 # The commands are those of lab/docs/external-suites.md.
 run_one_suite() {
-  local scripts=$repository/cases/suites suite_command expected=()
-  if [[ ! -d ${SUITES:-/nonexistent}/$1 ]]; then
-    skip_reason="needs the built suite in \$SUITES/$1"
+  local scripts=$repository/cases/suites suite=${1/#fsx/xfstests} suite_command expected=()
+  if [[ ! -d ${SUITES:-/nonexistent}/$suite ]]; then
+    skip_reason="needs the built suite in \$SUITES/$suite"
+    return
+  fi
+  if [[ $1 == fsx ]]; then
+    XFSTESTS=$SUITES/$suite run_o2lab_with_budget --kernel "$kernel" "${options[@]}" "${run_arguments[@]}" --results "$out/$1" \
+      "$scripts/fsx.sh"
     return
   fi
   # shellcheck disable=SC2016 # expanded on the nodes
