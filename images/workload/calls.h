@@ -56,7 +56,8 @@ void set_value(size_t position, int64_t value);
 size_t value_count(void);
 /* Appends size, link count, mode, UID, GID, mtime, ctime and inode number. */
 void add_stat_values(const struct stat* status);
-/* begin_runs() appends a count of bytes. add_runs() adds to that count and appends pairs of length and byte. */
+/* begin_runs() appends a count of bytes. add_runs() adds to that count and appends pairs of length and byte.
+ */
 void begin_runs(void);
 void add_runs(const unsigned char* data, int64_t length);
 
@@ -66,6 +67,7 @@ void close_call_file(int file);
 /* Closes `fd` without changing errno, and returns `result`. */
 int64_t close_and_return(int fd, int64_t result);
 void close_listing(void);
+void forget_handles(void);
 /* Sets or clears one flag of FS_IOC_SETFLAGS. */
 int set_inode_flag(int fd, int flag, int on);
 /* Runs one IORING_OP_READ or IORING_OP_WRITE with call_buffer and waits for it. */

@@ -30,7 +30,7 @@ struct acl_value {
   } entries[5];
 };
 
-static union {
+static union handle {
   struct file_handle header;
   char bytes[sizeof(struct file_handle) + MAX_HANDLE_SZ];
 } saved_handles[CALL_FILE_COUNT];
@@ -255,10 +255,18 @@ static int64_t check_file(const struct call* call) {
 }
 
 static int64_t save_handle(const struct call* call) {
-  struct file_handle* handle = &saved_handles[call->file].header;
+  union handle handle = {.header = {.handle_bytes = MAX_HANDLE_SZ}};
   int mount_id;
-  handle->handle_bytes = MAX_HANDLE_SZ;
-  return name_to_handle_at(AT_FDCWD, call_file_names[call->file], handle, &mount_id, 0);
+  if (name_to_handle_at(AT_FDCWD, call_file_names[call->file], &handle.header, &mount_id, 0) != 0) {
+    return -1;
+  }
+  saved_handles[call->file] = handle;
+  return 0;
+}
+
+/* The kernel refuses an empty handle without asking the file system. */
+void forget_handles(void) {
+  memset(saved_handles, 0, sizeof(saved_handles));
 }
 
 static int64_t open_handle(const struct call* call) {

@@ -16,7 +16,7 @@
 
 #include "calls.h"
 
-enum { BEGIN_CREATE = 1, BEGIN_SUBDIR = 2, BEGIN_ENTRIES = 4 };
+enum { BEGIN_CREATE = 1, BEGIN_SUBDIR = 2, BEGIN_ENTRIES = 4, BEGIN_FORGET = 8 };
 
 static pthread_t disturber;
 static atomic_int disturbing;
@@ -99,6 +99,9 @@ static int remove_tree(const char* path) {
 static int64_t begin_program(const struct call* call) {
   add_value(geteuid());
   add_value(getegid());
+  if ((call->argument & BEGIN_FORGET) != 0) {
+    forget_handles();
+  }
   snprintf(program_dir, sizeof(program_dir), "%s/p%lld", call_mount_point, (long long)call->offset);
   if (((call->argument & BEGIN_CREATE) != 0 && mkdir(program_dir, 0755) != 0) || chdir(program_dir) != 0 ||
       ((call->argument & BEGIN_SUBDIR) != 0 && mkdir("s", 0755) != 0)) {

@@ -67,11 +67,14 @@ class Expander {
   }
 
   std::vector<FuzzCall> expand() {
+    // A handle from an earlier program or volume would give findings that new nodes cannot reproduce.
+    const int64_t forget_handles = uses(Op::open_handle) ? 8 : 0;
     const int64_t parts = 1 | (used_files_ > 3 || uses(Op::mkdir, Op::rename_dir) ? 2 : 0) |
                           (uses(Op::add_entry, Op::list) ? 4 : 0);
-    emit({.kind = Op::begin, .offset = directory_, .argument = parts});
+    emit({.kind = Op::begin, .offset = directory_, .argument = parts | forget_handles});
     if (crashes()) emit({.kind = Op::syncfs});
-    for (int node = 2; node <= nodes_; ++node) enter_directory(node);
+    for (int node = 2; node <= nodes_; ++node)
+      emit({.node = node, .kind = Op::begin, .offset = directory_, .argument = forget_handles});
     for (auto one = operations_.begin(); one != operations_.end(); ++one) {
       if (one->concurrent && one + 1 != operations_.end() && add_concurrently(one[0], one[1]))
         ++one;

@@ -147,6 +147,20 @@ TEST(FuzzSearch, AFindingThatDoesNotComeAgainKeepsItsHistory) {
   EXPECT_EQ(job.shrunk[0].program, history);
 }
 
+TEST(FuzzRunner, AProgramCannotUseTheFileHandlesOfAnEarlierOne) {
+  HostFuzzTarget target;
+  FuzzRunner runner(target);
+  const auto opened_handles = [&](const std::string& operations) {
+    runner.run(parse_fuzz_program("volume ocfs2 nodes=2\n" + operations +
+                                  "node1 open-handle a\nnode2 open-handle a"));
+    return runner.take_successes()["open-handle"];
+  };
+  if (opened_handles("node1 truncate a size=1\nnode1 save-handle a\nnode2 save-handle a\n") == 0)
+    GTEST_SKIP() << "this user or file system cannot open a file by its handle";
+  // There is no file to save a handle of.
+  EXPECT_EQ(opened_handles("node1 save-handle a\n"), 0);
+}
+
 TEST(FuzzShrinker, KeepsWhatTheFailureNeeds) {
   const FuzzProgram program =
       parse_fuzz_program(R"(volume ocfs2 nodes=2 block=512 cluster=8192 features=metaecc,usrquota
