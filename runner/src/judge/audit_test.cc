@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <cstdlib>
 #include <cstring>
 #include <fstream>
 
@@ -62,6 +63,19 @@ TEST_F(AuditFsck, FindsDamageAlthoughFsckExitsWithZero) {
   EXPECT_EQ(check_volume(disk_.path()).damage, "");
   damage();
   EXPECT_THAT(check_volume(disk_.path()).damage, testing::HasSubstr("[CLUSTER_ALLOC_BIT] Cluster 960"));
+}
+
+TEST_F(AuditFsck, DoesNotBlameAnAbortOnAFalsePositive) {
+  const fs::path fsck = dir_.path() / "fsck.ocfs2";
+  write_file(fsck, "#!/bin/sh\necho '[INODE_ORPHANED] Inode 523'\necho 'Assertion failed' >&2\nexit 8\n");
+  fs::permissions(fsck, fs::perms::owner_all);
+  const char* path = std::getenv("PATH");
+  const std::string old_path = path == nullptr ? "" : path;
+  ::setenv("PATH", (dir_.path().native() + ":" + old_path).c_str(), 1);
+  const std::string damage = check_volume(disk_.path()).damage;
+  ::setenv("PATH", old_path.c_str(), 1);
+  EXPECT_THAT(damage, testing::HasSubstr("Assertion failed"));
+  EXPECT_THAT(damage, testing::Not(testing::HasSubstr("INODE_ORPHANED")));
 }
 
 TEST_F(AuditFsck, FindsOrphanedFile) {
