@@ -183,8 +183,13 @@ bool ModelInode::set_xattr(int node, int64_t index, std::optional<std::pair<int6
 
 void ModelInode::touch(TimeChange mtime_change, TimeChange ctime_change, int64_t started_ns) {
   if (mtime_change == TimeChange::must && ctime_change == TimeChange::must) times_are_known = true;
-  if (mtime_change != TimeChange::none) mtime = {{}, mtime_change == TimeChange::must ? started_ns : 0};
-  if (ctime_change != TimeChange::none) ctime = {{}, ctime_change == TimeChange::must ? started_ns : 0};
+  const auto apply = [&](ExpectedTime& time, TimeChange change) {
+    if (change == TimeChange::must) time = {{}, started_ns};
+    // The time is then that of an earlier call or of this one, whose node may have a slower clock.
+    if (change == TimeChange::may) time = {{}, std::min(time.not_before, started_ns)};
+  };
+  apply(mtime, mtime_change);
+  apply(ctime, ctime_change);
 }
 
 void ModelInode::sync(int node, bool data_only) {

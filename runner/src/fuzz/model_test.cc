@@ -110,6 +110,12 @@ TEST(FuzzModel, CatchesWrongAttributes) {
   EXPECT_THAT(symptoms_of(program, Op::check, add_xattr), ElementsAre("wrong-xattr"));
 }
 
+TEST(FuzzModel, ACallThatMayKeepTheTimesDoesNotExcuseAnEarlierOne) {
+  const std::string program = "node1 write a offset=0 length=9 byte=1\nnode1 truncate a size=9\nnode2 stat a";
+  EXPECT_THAT(symptoms_of(program, Op::stat, set_value(5, 1)), ElementsAre("stale-mtime"));
+  EXPECT_THAT(symptoms_of(program, Op::stat, set_value(6, 1)), ElementsAre("stale-ctime"));
+}
+
 TEST(FuzzModel, CatchesWrongNamesAndLocks) {
   const std::string entries = "node1 add-entry index=0 count=2 stride=1\nnode2 list buffer=4096 to-end=1\n";
   EXPECT_THAT(symptoms_of(entries, Op::list, set_result(0, {0, -1})), ElementsAre("listing-misses-entry"));
