@@ -21,7 +21,8 @@ enum { BEGIN_CREATE = 1, BEGIN_SUBDIR = 2, BEGIN_ENTRIES = 4, BEGIN_FORGET = 8 }
 static pthread_t disturber;
 static atomic_int disturbing;
 static char program_dir[4096];
-static uid_t counted_user;
+static int counted_type;
+static unsigned counted_id;
 static double counted_inodes;
 
 /* Requests the cluster locks of the program's files all the time, without changing what the model sees. */
@@ -190,18 +191,21 @@ static int64_t fill_volume(const struct call* call) {
 static int count_inode(const char* path, const struct stat* status, int type, struct FTW* position) {
   (void)path;
   (void)position;
-  if (type != FTW_NS && status->st_uid == counted_user) {
+  if (type != FTW_NS && (counted_type == GRPQUOTA ? status->st_gid : status->st_uid) == counted_id) {
     counted_inodes += S_ISDIR(status->st_mode) ? 1 : 1.0 / (double)status->st_nlink;
   }
   return 0;
 }
 
-/* Reports the inodes and bytes that the quota of user `offset` counts, and the inodes that the user owns. */
+/* Reports the inodes and bytes that the quota of user `offset` counts, and the inodes that the user owns.
+ * With `argument`, `offset` is a group. The text is the device. */
 static int64_t report_quota(const struct call* call) {
   struct if_dqblk quota;
-  counted_user = (uid_t)call->offset;
+  counted_type = call->argument != 0 ? GRPQUOTA : USRQUOTA;
+  counted_id = (unsigned)call->offset;
   counted_inodes = 0;
-  if (syscall(SYS_quotactl, QCMD((unsigned)Q_GETQUOTA, USRQUOTA), call->text, counted_user, &quota) != 0 ||
+  if (syscall(SYS_quotactl, QCMD((unsigned)Q_GETQUOTA, (unsigned)counted_type), call->text, counted_id,
+              &quota) != 0 ||
       nftw(call_mount_point, count_inode, 16, FTW_PHYS) != 0) {
     return -1;
   }

@@ -7,6 +7,7 @@
 #include "base/process.h"
 #include "base/strings.h"
 #include "fuzz/model.h"
+#include "fuzz/quota_check.h"
 #include "judge/audit.h"
 #include "stack/file_systems.h"
 
@@ -157,9 +158,10 @@ std::string LabFuzzTarget::format_error(const FuzzVolume& volume) {
 
 FuzzCallResult LabFuzzTarget::call(const FuzzOperation& operation, std::vector<FuzzFinding>& findings) {
   const Op kind = operation.kind;
-  const FuzzCallResult result = executors_.run_one(
-      {operation, 0,
-       kind == Op::mount ? mount_arguments(volume_, lab_.topology()) : o2cb_script::device(kFuzzDisk)});
+  const std::string text = kind == Op::mount   ? mount_arguments(volume_, lab_.topology())
+                           : kind == Op::quota ? o2cb_script::device(kFuzzDisk)
+                                               : "";
+  const FuzzCallResult result = executors_.run_one({operation, 0, text});
   if (result.error != 0) findings.push_back(failed_call_finding(operation, result.error));
   if (result.error == 0 && kind == Op::mount) mounted_nodes_.insert(operation.node);
   if (kind == Op::umount) read_faults_.erase(operation.node);
@@ -280,37 +282,11 @@ void LabFuzzTarget::check_with_fsck(std::vector<FuzzFinding>& findings) {
     findings.push_back({"fsck-orphan", "a deleted file keeps its space: " + first_line(result.orphans)});
 }
 
-/// Inline data, xattrs and shared clusters make the bytes of a file hard to predict. So the bytes are
-/// compared only after all files have been removed but one that is open. Without that one, too low a usage
-/// would go unnoticed, because the kernel does not count below zero.
 void LabFuzzTarget::check_quotas(std::vector<FuzzFinding>& findings) {
-  if (call({.kind = Op::mount}, findings).error != 0) return;
-  const int64_t bytes = std::max<int64_t>(volume_.cluster, 2 * kPageBytes);
-  const auto check = [&](int user, bool is_emptied) {
-    const FuzzCallResult quota = call({.kind = Op::quota, .offset = kFuzzTestUser + user}, findings);
-    if (!findings.empty()) return;
-    const int64_t files = is_emptied ? 1 : quota.values.at(2);
-    if (quota.values.at(0) != files || (is_emptied && quota.values.at(1) != bytes))
-      findings.push_back(
-          {"wrong-quota",
-           fmt::format("user {} owns {} files{}, but is charged for {} files and {} bytes",
-                       kFuzzTestUser + user, files, is_emptied ? fmt::format(" with {} bytes", bytes) : "",
-                       quota.values[0], quota.values[1])});
-  };
-  for (const int user : {0, 1}) check(user, false);
-  // The volume may be full, and then cannot be checked further.
-  std::vector<FuzzFinding> failures;
-  call({.kind = Op::begin, .argument = 1}, failures);
-  for (int user = 0; user <= 1 && failures.empty(); ++user) {
-    call({.kind = Op::open, .file = user}, failures);
-    call({.kind = Op::chown, .file = user, .offset = kFuzzTestUser + user}, failures);
-    if (call({.kind = Op::write, .file = user, .length = bytes, .byte = 1}, failures).values.at(0) != bytes)
-      failures.emplace_back();
-  }
-  if (failures.empty()) {
-    call({.kind = Op::empty_volume}, findings);
-    for (const int user : {0, 1}) check(user, true);
-  }
+  std::vector<FuzzFinding> failed_calls;  // the check decides which failures matter
+  if (const std::optional<FuzzFinding> finding =
+          check_fuzz_quotas(volume_, [&](const FuzzOperation& one) { return call(one, failed_calls); }))
+    findings.push_back(*finding);
   unmount_all(findings);
 }
 

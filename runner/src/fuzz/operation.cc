@@ -110,7 +110,7 @@ constexpr FuzzOperationInfo kFuzzOperations[] = {
     {Op::mount, "mount", 0, kInternal},
     {Op::umount, "umount", 0, kInternal},
     {Op::mark, "mark", 0, kInternal},
-    {Op::quota, "quota", 0, kInternal, {"uid"}},
+    {Op::quota, "quota", 0, kInternal, {"id", nullptr, "group"}},
     {Op::empty_volume, "empty-volume", 0, kInternal},
 };
 

@@ -17,7 +17,7 @@ struct TargetLost {};
 enum class Isolation { same_volume, new_volume };
 
 bool needs_fsck(const std::string& symptom) {
-  return symptom.starts_with("fsck-") || symptom == "wrong-quota";
+  return symptom.starts_with("fsck-") || symptom.starts_with("quota-check-") || symptom == "wrong-quota";
 }
 
 /// Returns whether the finding leaves the nodes and the rest of the volume intact.
