@@ -141,9 +141,10 @@ bool KnownFuzzBug::may_occur_in(const FuzzProgram& program) const {
 }
 
 bool KnownFuzzBug::matches(const FuzzProgram& program, const FuzzFinding& finding) const {
+  if (!origin.empty() && origin != finding.origin) return false;
   // A symptom alone would hide every other bug with that symptom. So a bug that needs only plain operations
   // is recognised only in programs that have no others.
-  if (detail.empty() && volume.empty() && operations.empty() &&
+  if (detail.empty() && origin.empty() && volume.empty() && operations.empty() &&
       std::ranges::any_of(program.operations, is_special))
     return false;
   // std::regex recurses for each character of a match.

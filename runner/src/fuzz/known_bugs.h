@@ -19,6 +19,7 @@ struct KnownFuzzBug {
   std::string detail = {};
   std::vector<std::string> volume = {};
   std::vector<std::string> operations = {};
+  std::string origin = {};  ///< if not empty, the FuzzFinding::origin of an earlier finding of the run
 
   /// Returns whether the program has the volume and the operations of the bug.
   bool may_occur_in(const FuzzProgram& program) const;

@@ -6,6 +6,7 @@
 #include "base/pattern.h"
 #include "base/process.h"
 #include "base/strings.h"
+#include "fuzz/kernel_findings.h"
 #include "fuzz/model.h"
 #include "fuzz/quota_check.h"
 #include "judge/audit.h"
@@ -60,13 +61,6 @@ std::string mount_arguments(const FuzzVolume& volume, const Topology& topology) 
   return fmt::format("{} {} {}", volume.file_system, o2cb_script::device(kFuzzDisk), options);
 }
 
-FuzzFinding finding_of_report(const CaseKernelReport& report) {
-  static const Pattern number(R"(\b(0x)?[0-9][0-9a-f]*\b|\(device \w+\):? ?)"), other(R"([^A-Za-z0-9_]+)");
-  const std::string name = other.replace_all(number.replace_all(report.title.substr(0, 400), ""), "-");
-  return {"kernel-" + trimmed(name.substr(0, 100), "-"),
-          fmt::format("node {}: {}\n{}", report.node, report.title, report.text)};
-}
-
 }  // namespace
 
 LabFuzzTarget::LabFuzzTarget(Lab& lab) : lab_(lab), executors_(lab) {
@@ -105,22 +99,23 @@ std::vector<FuzzFinding> LabFuzzTarget::watch(const std::function<void(std::vect
     failure = error;
     is_usable_ = false;
   }
-  CaseResult so_far;
-  lab_.record().copy_to(so_far);
-  std::vector<CaseKernelReport> reports;
-  for (const CaseKernelReport& report : std::span(so_far.kernel_reports).subspan(seen_reports_)) {
-    // After a file system error, a new volume is enough. Most other reports are printed only once per boot.
-    const bool is_fs_error = report.kind == name_of(ReportKind::ocfs2_error);
-    is_usable_ = is_usable_ && is_fs_error && !lab_.record().interrupt_error();
-    if (!is_fs_error || !has_failed_reads_) reports.push_back(report);
-  }
-  seen_reports_ = so_far.kernel_reports.size();
-  if (!reports.empty())
-    found.insert(found.begin(), finding_of_report(reports.front()));
+  const std::vector<CaseKernelReport> reports = kernel_reports();
+  // After a file system error, a new volume is enough. Most other reports are printed only once per boot.
+  for (const CaseKernelReport& report : std::span(reports).subspan(seen_reports_))
+    is_usable_ = is_usable_ && is_file_system_error(report) && !lab_.record().interrupt_error();
+  if (const std::optional<FuzzFinding> finding = first_kernel_finding(
+          reports, std::exchange(seen_reports_, reports.size()), reports_before_failed_reads_))
+    found.insert(found.begin(), *finding);
   else if (failure)
     found.push_back(failure->kind() == ErrorKind::timeout ? describe_hang()
                                                           : FuzzFinding{"node-failure", failure->what()});
   return found;
+}
+
+std::vector<CaseKernelReport> LabFuzzTarget::kernel_reports() const {
+  CaseResult so_far;
+  lab_.record().copy_to(so_far);
+  return std::move(so_far.kernel_reports);
 }
 
 FuzzFinding LabFuzzTarget::describe_hang() {
@@ -180,7 +175,8 @@ std::vector<FuzzFinding> LabFuzzTarget::start_volume(const FuzzVolume& volume) {
     fail(ErrorKind::input, "the program needs `# Fs: {}` and `# Nodes: {}`", volume.file_system,
          volume.nodes);
   volume_ = volume;
-  has_crashed_ = has_failed_reads_ = false;
+  has_crashed_ = false;
+  reports_before_failed_reads_.reset();
   return watch([&](std::vector<FuzzFinding>& findings) {
     if (const std::string error = format_error(volume); !error.empty())
       findings.push_back({"mkfs-fails", error});
@@ -235,7 +231,10 @@ void LabFuzzTarget::cut_power(int64_t lose_percent, std::vector<FuzzFinding>& fi
 
 void LabFuzzTarget::fail_reads(int node) {
   if (read_faults_.contains(node)) return;
-  has_failed_reads_ = true;
+  if (!reports_before_failed_reads_) {
+    drain_consoles();
+    reports_before_failed_reads_ = kernel_reports().size();
+  }
   lab_.record().expect_io_errors(node);
   DiskPath& path = lab_.cluster().path(node, kFuzzDisk);
   const int rule = path.set({.action = DiskRule::Action::eio, .writes = false}, "all");
@@ -291,7 +290,7 @@ void LabFuzzTarget::check_quotas(std::vector<FuzzFinding>& findings) {
 }
 
 void LabFuzzTarget::drain_consoles() {
-  const std::string mark = fmt::format("o2lab: end of fuzzed volume {}.", ++mark_count_);
+  const std::string mark = fmt::format("o2lab: fuzzer mark {}.", ++mark_count_);
   const size_t position = lab_.events().position();
   for (int node = 1; node <= volume_.nodes; ++node) {
     executors_.run_one({{.node = node, .kind = Op::mark}, 0, mark});

@@ -35,6 +35,7 @@ class LabFuzzTarget : public FuzzTarget {
  private:
   /// Runs `work`, and returns its findings and the failures of the nodes in that time.
   std::vector<FuzzFinding> watch(const std::function<void(std::vector<FuzzFinding>&)>& work);
+  std::vector<CaseKernelReport> kernel_reports() const;
   FuzzFinding describe_hang();
   void start_heartbeat(const std::vector<Node*>& nodes);
   const fs::path& disk() const { return lab_.cluster().disk(kFuzzDisk).path(); }
@@ -60,8 +61,8 @@ class LabFuzzTarget : public FuzzTarget {
   DiskSnapshot empty_volume_;
   std::set<int> mounted_nodes_;
   bool has_crashed_ = false;  ///< a program has crashed a node or the power on this volume
-  bool has_failed_reads_ = false;
-  std::map<int, Undo> read_faults_;  ///< by node
+  std::optional<size_t> reports_before_failed_reads_;  ///< empty until reads fail on this volume
+  std::map<int, Undo> read_faults_;                    ///< by node
   size_t seen_reports_ = 0;
   int64_t mark_count_ = 0;
   bool is_usable_ = true;

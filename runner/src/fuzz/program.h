@@ -44,6 +44,9 @@ struct FuzzFinding {
   /// A name without run-specific values, such as "stale-data", "punch-fails-EINVAL" or "fsck-INODE_COUNT".
   std::string symptom;
   std::string detail;
+  /// Tells kernel reports with the same title apart: the source line and the callers. Empty if the finding
+  /// has nothing that identifies its bug.
+  std::string origin = {};
 
   std::string text() const { return symptom + ": " + detail; }
   bool operator==(const FuzzFinding&) const = default;

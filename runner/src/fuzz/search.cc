@@ -33,7 +33,7 @@ Isolation isolation_for(const FuzzSuspect& suspect) {
 }
 
 /// Which call hangs depends on timing, and on the operations that the shrinker has removed.
-bool shows_suspect(const FuzzFinding& finding, const FuzzSuspect& suspect) {
+bool has_symptom_of(const FuzzFinding& finding, const FuzzSuspect& suspect) {
   const std::string& symptom = suspect.finding.symptom;
   // A cluster that is used again has other old data than the pattern.
   if (symptom == "stale-data" && finding.symptom == "wrong-data" && contains(finding.detail, "expected 0x00"))
@@ -46,7 +46,7 @@ bool has_cost_too_much(const FuzzSuspect& suspect) {
   constexpr ptrdiff_t kMaxLostLabs = 12;
   const auto has_failed = [&](const auto& outcome) {
     return std::ranges::any_of(outcome.second,
-                               [&](const FuzzFinding& one) { return shows_suspect(one, suspect); });
+                               [&](const FuzzFinding& one) { return has_symptom_of(one, suspect); });
   };
   return suspect.outcomes.size() >= kMaxCandidates ||
          (suspect.ends_lab && std::ranges::count_if(suspect.outcomes, has_failed) >= kMaxLostLabs);
@@ -82,14 +82,15 @@ class FuzzSearch {
         side_findings_.push_back({program, runner_.history(), finding, !runner_.is_usable()});
   }
 
-  bool is_queued(const std::string& symptom) const {
-    return std::ranges::any_of(job_.suspects,
-                               [&](const FuzzSuspect& one) { return one.finding.symptom == symptom; });
+  bool is_queued(const FuzzFinding& finding) const {
+    return std::ranges::any_of(job_.suspects, [&](const FuzzSuspect& one) {
+      return one.finding.symptom == finding.symptom && one.finding.origin == finding.origin;
+    });
   }
 
   void queue_side_findings() {
     for (const FuzzSuspect& suspect : std::exchange(side_findings_, {}))
-      if (!is_queued(suspect.finding.symptom)) job_.suspects.push_back(suspect);
+      if (!is_queued(suspect.finding)) job_.suspects.push_back(suspect);
   }
 
   void leave_volume() { note_failures(runner_.history(), runner_.finish_volume(false), ""); }
@@ -151,7 +152,7 @@ class FuzzSearch {
     const FuzzProgram failed = program;
     const bool ends_lab = !runner_.is_usable();
     for (const FuzzFinding& finding : findings) {
-      if (is_queued(finding.symptom)) return;
+      if (is_queued(finding)) return;
       job_.suspects.push_back({failed, history, finding, ends_lab});
       if (!is_known(job_.suspects.back())) return;
       job_.suspects.pop_back();
@@ -175,7 +176,7 @@ class FuzzSearch {
           fmt::format("shrinking {}, {} operations", suspect.finding.symptom, candidate.operations.size()));
     }
     for (const FuzzFinding& finding : suspect.outcomes[key])
-      if (shows_suspect(finding, suspect)) return finding;
+      if (has_symptom_of(finding, suspect) && finding.origin == suspect.finding.origin) return finding;
     return std::nullopt;
   }
 

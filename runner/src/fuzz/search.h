@@ -59,8 +59,9 @@ void run_fuzz_job(FuzzTarget& target, FuzzJob& job, const FuzzSearchOptions& opt
 
 void to_json(nlohmann::json& out, const FuzzProgram& program);
 void from_json(const nlohmann::json& in, FuzzProgram& program);
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(FuzzFinding, symptom, detail)
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(KnownFuzzBug, bug, file_system, symptom, detail, volume, operations)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(FuzzFinding, symptom, detail, origin)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(KnownFuzzBug, bug, file_system, symptom, detail, volume,
+                                                operations, origin)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(FuzzSuspect, program, history, finding, ends_lab, outcomes)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(ShrunkFinding, program, finding, symptoms, original_length,
                                    is_reproducible)

@@ -135,6 +135,22 @@ TEST(FuzzSearch, AHangOfACandidateIsAFindingToo) {
   EXPECT_EQ(job.suspects[1].finding.symptom, "check-hangs");
 }
 
+TEST(FuzzSearch, ShrinkingDoesNotTurnACrashIntoAnotherWithTheSameTitle) {
+  class TwoCrashes : public HostFuzzTarget {
+    std::vector<FuzzFinding> run(std::span<const FuzzCall> calls, std::vector<FuzzCallResult>&) override {
+      const bool truncates =
+          std::ranges::any_of(calls, [](const FuzzCall& one) { return one.operation.kind == Op::truncate; });
+      return {{"kernel-BUG", "", truncates ? "new" : "old"}};
+    }
+  } target;
+  const FuzzProgram program = parse_fuzz_program("volume ocfs2\nnode1 stat a\nnode1 truncate a size=5");
+  FuzzJob job{.known = {{.bug = "old", .file_system = "ocfs2", .symptom = "kernel-BUG", .origin = "old"}},
+              .suspects = {{program, program, {"kernel-BUG", "", "new"}}}};
+  run_fuzz_job(target, job, {});
+  ASSERT_THAT(job.shrunk, SizeIs(1));
+  EXPECT_EQ(name_of(job.shrunk[0]), "kernel-bug-truncate");
+}
+
 TEST(FuzzSearch, AFindingThatDoesNotComeAgainKeepsItsHistory) {
   HostFuzzTarget target;
   const FuzzProgram program = parse_fuzz_program("volume ocfs2\nnode1 truncate a size=5");
@@ -219,10 +235,11 @@ TEST(ShrunkFindings, OneCorruptionThatTripsSeveralChecksIsOneBug) {
         parse_fuzz_program("volume ocfs2\n" + operations), {symptom, ""}, {symptom}, 9, true};
   };
   const std::string cause = "node1 preallocate a length=1\nnode1 clone a source=b\n";
-  EXPECT_TRUE(
-      is_duplicate_of(finding(cause, "kernel-BUG"), finding(cause + "node1 truncate a size=0", "fsck-X")));
+  const std::string error = "kernel-OCFS2-ERROR-x", more = cause + "node1 truncate a size=0";
+  EXPECT_TRUE(is_duplicate_of(finding(cause, error), finding(more, "fsck-X")));
   // A single operation says too little about the cause.
-  EXPECT_FALSE(is_duplicate_of(finding("node1 clone a source=b", "kernel-BUG"), finding(cause, "fsck-X")));
+  EXPECT_FALSE(is_duplicate_of(finding("node1 clone a source=b", error), finding(cause, "fsck-X")));
+  EXPECT_FALSE(is_duplicate_of(finding(cause, "fsck-X"), finding(more, "kernel-KASAN-use-after-free")));
 }
 
 TEST(KnownFuzzBugs, AnOperationCanBeLimitedByItsSettings) {

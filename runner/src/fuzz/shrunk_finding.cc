@@ -7,6 +7,20 @@
 
 namespace o2lab {
 
+namespace {
+
+/// Returns whether the symptom shows damage to the volume, and a kernel that is intact.
+bool is_damage(const std::string& symptom) {
+  return symptom.starts_with("fsck-") || symptom.starts_with("kernel-OCFS2-ERROR");
+}
+
+/// Returns true for a warning and for the report of a debugging option too.
+bool is_crash(const std::string& symptom) {
+  return symptom.starts_with("kernel-") && !is_damage(symptom);
+}
+
+}  // namespace
+
 std::string name_of(const ShrunkFinding& shrunk) {
   constexpr size_t kMaxNameLength = 44;
   std::string out = lower_case(shrunk.finding.symptom).substr(0, kMaxNameLength);
@@ -25,15 +39,26 @@ std::string name_of(const ShrunkFinding& shrunk) {
 
 std::vector<KnownFuzzBug> predicates_for(const std::string& name, const ShrunkFinding& shrunk) {
   if (!shrunk.is_reproducible) return {};
-  std::vector<KnownFuzzBug> out{describe_fuzz_bug(name, shrunk.program, shrunk.symptoms)};
-  // The title of a crash names its function. Shrinking it again would cost a dozen labs.
-  if (const std::string& symptom = shrunk.finding.symptom;
-      symptom.starts_with("kernel-") && !contains(symptom, "OCFS2-ERROR"))
-    out.push_back({name, shrunk.program.volume.file_system, symptom, "^node"});
+  const FuzzFinding& finding = shrunk.finding;
+  // A crash is recognised only by its own report, because many bugs crash in the same function.
+  std::vector<std::string> symptoms = shrunk.symptoms;
+  std::erase_if(symptoms, is_crash);
+  if (is_crash(finding.symptom)) symptoms = {finding.symptom};
+  std::vector<KnownFuzzBug> out{describe_fuzz_bug(name, shrunk.program, symptoms)};
+  out[0].origin = finding.origin;
+  // Shrinking the same crash from other operations would cost a dozen labs.
+  if (!finding.origin.empty())
+    out.push_back({.bug = name,
+                   .file_system = shrunk.program.volume.file_system,
+                   .symptom = finding.symptom,
+                   .origin = finding.origin});
   return out;
 }
 
 bool is_duplicate_of(const ShrunkFinding& earlier, const ShrunkFinding& shrunk) {
+  if (is_crash(shrunk.finding.symptom) &&
+      (earlier.finding.symptom != shrunk.finding.symptom || earlier.finding.origin != shrunk.finding.origin))
+    return false;
   const auto shows_symptom_of = [](const ShrunkFinding& one, const ShrunkFinding& other) {
     return std::ranges::count(one.symptoms, symptom_family(other.finding.symptom), symptom_family) > 0;
   };
@@ -42,10 +67,8 @@ bool is_duplicate_of(const ShrunkFinding& earlier, const ShrunkFinding& shrunk) 
         .matches(other.program, other.finding);
   };
   // One corruption trips different checks, depending on what the program does next.
-  const auto shows_damage = [](const ShrunkFinding& one) {
-    return one.finding.symptom.starts_with("kernel-") || one.finding.symptom.starts_with("fsck-");
-  };
-  if (earlier.is_reproducible && shrunk.is_reproducible && shows_damage(earlier) && shows_damage(shrunk) &&
+  if (earlier.is_reproducible && shrunk.is_reproducible && is_damage(earlier.finding.symptom) &&
+      is_damage(shrunk.finding.symptom) &&
       describe_fuzz_bug("", earlier.program, earlier.symptoms).operations.size() > 1 &&
       needs_no_more_than(earlier, shrunk))
     return true;
