@@ -208,6 +208,14 @@ std::string FuzzStrategy::summary() const {
     if (std::ranges::count(options_.known, bug, &KnownFuzzBug::bug) > 0)
       known.push_back(fmt::format("{} ({})", bug, count));
   if (!known.empty()) out += fmt::format("known     {}\n", fmt::join(known, ", "));
+  std::vector<std::string> avoided;
+  for (const auto& [bug, count] : counters.avoided) avoided.push_back(fmt::format("{} ({})", bug, count));
+  if (!avoided.empty())
+    out += fmt::format("avoided   {} programs omitted the trigger of {}\n", counters.steered_programs,
+                       fmt::join(avoided, ", "));
+  if (counters.unchecked_volumes > 0)
+    out += fmt::format("no fsck   on {} of {} volumes, because of an earlier failure\n",
+                       counters.unchecked_volumes, counters.volumes);
   for (const FuzzBug& bug : state_.bugs) {
     out += fmt::format("finding   {}: {}\n", bug.name, status_of(bug, options_.reference_label));
     for (const std::string& symptom : bug.other_symptoms)

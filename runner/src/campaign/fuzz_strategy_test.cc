@@ -38,7 +38,7 @@ class FuzzStrategyTest : public StrategyTest {
       nlohmann::json output = parse_json(read_file(file));
       output["finished"] = true;
       output["findings"] = nlohmann::json::array();
-      if (output.contains("job")) output["job"] = FuzzJob{.shrunk = found, .counters = {.programs = 5}};
+      if (output.contains("job")) output["job"] = FuzzJob{.shrunk = found, .counters = counters_};
       for (const ShrunkFinding& one : found)
         if (fails_on(trial.kernel)) output["findings"].push_back(one.finding);
       write_file(file, output.dump());
@@ -50,6 +50,7 @@ class FuzzStrategyTest : public StrategyTest {
   }
 
   RunOptions run_;
+  FuzzCounters counters_{.programs = 5};
   std::optional<FuzzStrategy> strategy_;
   std::vector<std::string> kernels_;
 };
@@ -60,6 +61,17 @@ bool everywhere(const std::string&) {
 
 TEST_F(FuzzStrategyTest, NoFindingIsSuccess) {
   EXPECT_EQ(fuzz({}, everywhere).code, 0);
+}
+
+TEST_F(FuzzStrategyTest, TheSummaryCountsWhatWasNotTested) {
+  counters_ = {.volumes = 4,
+               .programs = 9,
+               .avoided = {{"a", 2}, {"b", 3}},
+               .steered_programs = 4,
+               .unchecked_volumes = 1};
+  EXPECT_THAT(fuzz({}, everywhere).text,
+              HasSubstr("avoided   4 programs omitted the trigger of a (2), b (3)\n"
+                        "no fsck   on 1 of 4 volumes"));
 }
 
 TEST_F(FuzzStrategyTest, DuplicatesShareOneFolderThatTheLabCanLoad) {

@@ -115,13 +115,7 @@ class FuzzSearch {
     const int programs = options_.programs_per_volume > 0 ? options_.programs_per_volume
                          : volume.nodes == 1              ? 40
                                                           : 20;
-    ++job_.counters.volumes;
-    for (int i = 0; i < programs && (i == 0 || (runner_.can_reuse(volume) && has_time())); ++i) {
-      search_program(random, volume, options_.mix);
-      progress(fmt::format("volume {}", number));
-    }
-    const std::vector<FuzzFinding> findings = runner_.finish_volume(true);
-    triage(runner_.history(), findings);
+    fill_and_check_volume(random, volume, programs, number);
     // A volume cannot be checked after disk errors, so these have one of their own.
     if (options_.mix.allows(Op::fail_reads, volume) && random.one_in(6) && runner_.is_usable() &&
         has_time()) {
@@ -134,13 +128,37 @@ class FuzzSearch {
     progress(fmt::format("volume {}", number));
   }
 
+  /// Runs up to `max_programs` programs on a new volume.
+  void fill_and_check_volume(FuzzRandom& random, const FuzzVolume& volume, int max_programs, int64_t number) {
+    ++job_.counters.volumes;
+    const int64_t volumes_before = runner_.volume_count();
+    for (int i = 0; i < max_programs && (i == 0 || (runner_.can_reuse(volume) && has_time())); ++i) {
+      search_program(random, volume, options_.mix);
+      progress(fmt::format("volume {}", number));
+    }
+    // The test for a known bug may have replaced the volume.
+    if (!runner_.can_check() || runner_.volume_count() != volumes_before + 1)
+      ++job_.counters.unchecked_volumes;
+    const std::vector<FuzzFinding> findings = runner_.finish_volume(true);
+    triage(runner_.history(), findings);
+  }
+
+  void remove_costly_triggers(FuzzProgram& program) {
+    std::set<std::string> avoided;
+    for (const KnownFuzzBug& known : job_.known) {
+      if (!known.is_costly() || !known.may_occur_in(program)) continue;
+      program = known.without_trigger(program);
+      avoided.insert(known.bug);
+    }
+    for (const std::string& bug : avoided) ++job_.counters.avoided[bug];
+    if (!avoided.empty()) ++job_.counters.steered_programs;
+  }
+
   void search_program(FuzzRandom& random, const FuzzVolume& volume, const FuzzMix& mix) {
     FuzzProgram program{volume, draw_fuzz_program(random, volume, mix)};
     // A known crash would otherwise take most of the time. Some programs keep its trigger, which other bugs
     // may need too.
-    if (!random.one_in(8))
-      for (const KnownFuzzBug& known : job_.known)
-        if (known.is_costly() && known.may_occur_in(program)) program = known.without_trigger(program);
+    if (!random.one_in(8)) remove_costly_triggers(program);
     const std::vector<FuzzFinding> findings = runner_.run(program);
     if (runner_.is_mounted()) ++job_.counters.programs;
     triage(program, findings);
@@ -290,6 +308,9 @@ FuzzCounters& FuzzCounters::operator+=(const FuzzCounters& other) {
   shrink_seconds += other.shrink_seconds;
   for (const auto& [bug, count] : other.hits) hits[bug] += count;
   for (const auto& [name, count] : other.successes) successes[name] += count;
+  for (const auto& [bug, count] : other.avoided) avoided[bug] += count;
+  steered_programs += other.steered_programs;
+  unchecked_volumes += other.unchecked_volumes;
   return *this;
 }
 

@@ -29,6 +29,11 @@ struct FuzzCounters {
   double search_seconds = 0, shrink_seconds = 0;  ///< in host time
   std::map<std::string, int64_t> hits = {};       ///< the number of findings of each known bug
   std::map<std::string, int64_t> successes = {};  ///< the calls of the search that succeeded, by name
+  /// The number of programs from which the trigger of each crash or hang was removed, and of all such
+  /// programs.
+  std::map<std::string, int64_t> avoided = {};
+  int64_t steered_programs = 0;
+  int64_t unchecked_volumes = 0;  ///< fsck did not run, because of an earlier failure
   FuzzCounters& operator+=(const FuzzCounters& other);
 };
 
@@ -66,7 +71,8 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(FuzzSuspect, program, history, finding, ends_
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(ShrunkFinding, program, finding, symptoms, original_length,
                                    is_reproducible)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(FuzzCounters, volumes, programs, calls, search_seconds,
-                                                shrink_seconds, hits, successes)
+                                                shrink_seconds, hits, successes, avoided, steered_programs,
+                                                unchecked_volumes)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(FuzzJob, file_system, seed, next_volume, end_volume, seconds, known,
                                    suspects, shrunk, counters, ends_at_finding)
 

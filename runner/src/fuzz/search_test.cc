@@ -121,9 +121,25 @@ TEST(FuzzSearch, MostProgramsAvoidAKnownHang) {
         small_job({{.bug = "old", .file_system = "ocfs2", .symptom = symptom, .operations = {"chmod"}}});
     job.end_volume = 8;
     run_fuzz_job(target, job, small_search());
+    EXPECT_EQ(job.counters.steered_programs > 0, symptom == ".*-hangs");
+    EXPECT_EQ(job.counters.avoided["old"], job.counters.steered_programs);
+    EXPECT_EQ(job.counters.unchecked_volumes, 0);
     return job.counters.successes["chmod"];
   };
   EXPECT_LT(2 * chmod_count(".*-hangs"), chmod_count("lost-data"));
+}
+
+TEST(FuzzSearch, CountsTheVolumesThatAKnownErrorLeavesUnchecked) {
+  class FailingTarget : public HostFuzzTarget {
+    std::vector<FuzzFinding> run(std::span<const FuzzCall>, std::vector<FuzzCallResult>&) override {
+      return {{"kernel-OCFS2-ERROR", "old"}};
+    }
+  } target;
+  FuzzJob job = small_job({{.bug = "old", .file_system = "ocfs2", .symptom = "kernel-.*", .detail = "old"}});
+  run_fuzz_job(target, job, small_search());
+  EXPECT_THAT(job.shrunk, IsEmpty());
+  EXPECT_GT(job.counters.volumes, 0);
+  EXPECT_EQ(job.counters.unchecked_volumes, job.counters.volumes);
 }
 
 TEST(FuzzSearch, AHangOfACandidateIsAFindingToo) {

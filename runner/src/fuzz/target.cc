@@ -55,6 +55,7 @@ std::vector<FuzzFinding> FuzzRunner::run(const FuzzProgram& program) {
     history_ = {program.volume};
     calls_.clear();
     results_.clear();
+    ++volume_count_;
     directory_count_ = 0;
     is_used_up_ = may_be_damaged_ = false;
     const std::vector<FuzzFinding> failures = target_.start_volume(program.volume);

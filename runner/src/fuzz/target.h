@@ -37,6 +37,8 @@ class FuzzRunner {
   std::vector<FuzzFinding> run(const FuzzProgram& program);
   /// Returns whether the current volume has this format, has enough free space and shows no damage.
   bool can_reuse(const FuzzVolume& volume) const;
+  /// Returns whether finish_volume() can run fsck.
+  bool can_check() const { return is_mounted_ && is_usable() && !may_be_damaged_; }
   /// Does nothing if no volume is mounted.
   std::vector<FuzzFinding> finish_volume(bool check);
 
@@ -46,6 +48,7 @@ class FuzzRunner {
   std::string last_trace() const;
   bool is_usable() const { return target_.is_usable(); }
   bool is_mounted() const { return is_mounted_; }
+  int64_t volume_count() const { return volume_count_; }
   int64_t call_count() const { return call_count_; }
   /// Returns how often each call has succeeded since the previous use of this method.
   std::map<std::string, int64_t> take_successes() { return std::exchange(successes_, {}); }
@@ -56,7 +59,7 @@ class FuzzRunner {
   bool is_mounted_ = false;
   bool is_used_up_ = false;
   bool may_be_damaged_ = false;  ///< fsck would only show the consequences of a kernel report or a disk error
-  int64_t directory_count_ = 0, call_count_ = 0;
+  int64_t volume_count_ = 0, directory_count_ = 0, call_count_ = 0;
   std::map<std::string, int64_t> successes_;
   std::vector<FuzzCall> calls_;
   std::vector<FuzzCallResult> results_;
