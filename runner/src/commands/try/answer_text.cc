@@ -327,6 +327,12 @@ class PatchSummaryWriter {
     if (skipped > 0)
       summary += fmt::format(" It skipped {} that resembled a known bug or an earlier finding.",
                              format_count_with_noun(skipped, "failure"));
+    if (result.steered_programs > 0)
+      summary += fmt::format(" {} omitted operations that crash or hang the kernel.",
+                             format_count_with_noun(static_cast<size_t>(result.steered_programs), "program"));
+    if (result.unchecked_volumes > 0)
+      summary += fmt::format(" A failure prevented fsck on {}.",
+                             format_count_with_noun(static_cast<size_t>(result.unchecked_volumes), "volume"));
     if (!entries.empty())
       return write_list(fmt::format("{} Seen only with {}:", summary, subject()), entries);
     out_.request_blank_line();

@@ -18,6 +18,19 @@ bool is_kernel_report(const FuzzFinding& finding) {
   return finding.symptom.starts_with("kernel-");
 }
 
+/// Returns the number of repetitions on the base that must show a symptom to clear the patches of it. These
+/// symptoms do not name their cause, so a single one may be unrelated.
+ptrdiff_t required_repetitions(const std::string& symptom) {
+  return symptom == "hangs" || symptom == "node-failure" || symptom == "fsck-fails" ? 2 : 1;
+}
+
+/// Returns whether the symptom keeps a repetition from reaching its later calls or fsck.
+bool ends_repetition(const std::string& symptom) {
+  return symptom == "hangs" || symptom == "node-failure" || symptom == "mkfs-fails" ||
+         symptom.starts_with("kernel-") || symptom.starts_with("mount-fails-") ||
+         symptom.starts_with("umount-fails-");
+}
+
 bool have_common_symptom(const std::set<std::string>& some, const std::set<std::string>& others) {
   return std::ranges::any_of(some, [&](const std::string& one) { return others.contains(one); });
 }
@@ -58,10 +71,14 @@ void FuzzComparison::add_repetition(const std::vector<FuzzFinding>& seen) {
   for (const FuzzFinding& one : seen) {
     symptoms.insert(symptom_to_compare(one));
     // The search goes on after a file system error, but a repetition cannot show what followed the error.
-    if (is_kernel_report(one) && in_search_.contains(one.symptom))
+    if (is_kernel_report(one) && one.symptom == with_patch_.front().symptom)
       symptoms.insert(in_search_.begin(), in_search_.end());
   }
-  on_base_.insert(symptoms.begin(), symptoms.end());
+  for (const std::string& symptom : symptoms)
+    if (std::ranges::count_if(repetitions_[kWithoutPatch], [&](const Symptoms& one) {
+          return one.contains(symptom);
+        }) >= required_repetitions(symptom))
+      on_base_.insert(symptom);
 }
 
 size_t FuzzComparison::next_side() const {
@@ -85,10 +102,20 @@ PatchFuzzFinding::State FuzzComparison::state() const {
   if (repetitions_[kWithoutPatch].empty()) return not_compared;
   const Symptoms only_with_patch = symptoms_only_with_patch();
   if (only_with_patch.empty()) return also_on_base;
-  if (!std::ranges::includes(symptoms_with_patch(), on_base_)) return masked_on_base;
+  const std::vector<Symptoms>& on_base = repetitions_[kWithoutPatch];
+  const Symptoms with_patch = symptoms_with_patch();
   SequentialRateTest test;
-  for (const Symptoms& symptoms : repetitions_[kWithPatch])
-    test.add_pair(false, have_common_symptom(symptoms, only_with_patch));
+  bool could_show_on_base = false;
+  for (size_t pair = 0; pair < on_base.size(); ++pair) {
+    if (!std::ranges::includes(with_patch, on_base[pair])) return masked_on_base;
+    const bool base_fails = have_common_symptom(on_base[pair], only_with_patch);
+    // A repetition that has ended early does not show that the base lacks a symptom.
+    if (!base_fails && std::ranges::any_of(on_base[pair], ends_repetition)) continue;
+    could_show_on_base = true;
+    if (pair < repetitions_[kWithPatch].size())
+      test.add_pair(base_fails, have_common_symptom(repetitions_[kWithPatch][pair], only_with_patch));
+  }
+  if (!could_show_on_base) return masked_on_base;
   return test.confidence_that_rates_differ() >= kPatchConfidence ? regression : inconclusive;
 }
 

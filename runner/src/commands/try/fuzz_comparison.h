@@ -38,7 +38,8 @@ class FuzzComparison {
   Symptoms symptoms_only_with_patch() const;
 
   unsigned max_pairs_;
-  Symptoms in_search_, on_base_;
+  Symptoms in_search_;
+  Symptoms on_base_;                     ///< those that the base has shown often enough to clear the patches
   std::vector<FuzzFinding> with_patch_;  ///< one for each symptom; the first is the finding of the search
   std::array<std::vector<Symptoms>, 2> repetitions_;
 };

@@ -71,8 +71,14 @@ nlohmann::json fuzzing_json(const PatchFuzzResult& result) {
                         {"script", one.script.native()},
                         {"with", rate_json(one.rates[kWithPatch])},
                         {"without", rate_json(one.rates[kWithoutPatch])}});
-  return {{"fs", result.file_system}, {"seconds", result.seconds}, {"programs", result.programs},
-          {"findings", findings},     {"skipped", result.skipped}, {"failure", result.failure}};
+  return {{"fs", result.file_system},
+          {"seconds", result.seconds},
+          {"programs", result.programs},
+          {"findings", findings},
+          {"skipped", result.skipped},
+          {"avoided", result.avoided},
+          {"unchecked_volumes", result.unchecked_volumes},
+          {"failure", result.failure}};
 }
 
 }  // namespace

@@ -37,6 +37,9 @@ struct PatchFuzzResult {
   /// The number of failures that the search has attributed to each known bug or earlier finding. They have
   /// not run on the base.
   std::map<std::string, int64_t> skipped = {};
+  /// These are the FuzzCounters of the same names.
+  std::map<std::string, int64_t> avoided = {};
+  int64_t steered_programs = 0, unchecked_volumes = 0;
   /// Why a part of the search did not run, or ended without a result. Empty if there is no such part.
   std::string failure = {};
 

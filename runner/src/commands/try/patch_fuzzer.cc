@@ -120,8 +120,8 @@ void PatchFuzzer::add_new_findings(const FuzzJob& job) {
   std::vector<FuzzBug>& bugs = state().bugs;
   for (const ShrunkFinding& shrunk : job.shrunk) {
     const auto is_same = [&](const FuzzBug& bug) {
-      return bug.shrunk.finding.symptom == shrunk.finding.symptom &&
-             text_of(bug.shrunk.program) == text_of(shrunk.program);
+      // The repetitions may have replaced ShrunkFinding::finding.
+      return bug.shrunk.symptoms == shrunk.symptoms && bug.shrunk.program == shrunk.program;
     };
     if (std::ranges::any_of(bugs, is_same)) continue;
     std::string name = name_of(shrunk);
@@ -145,18 +145,21 @@ void PatchFuzzer::add_repetition(size_t index, const std::vector<FuzzFinding>& s
   const PatchFuzzFinding::State now = comparison.state();
   FuzzBug& bug = state().bugs.at(index);
   bug.shrunk.finding = comparison.finding();
-  bug.fails_on_reference = now == masked_on_base ? std::nullopt : std::optional(now == also_on_base);
+  bug.fails_on_reference =
+      now == regression || now == also_on_base ? std::optional(now == also_on_base) : std::nullopt;
   write_bug_folder(folder_of(bug), bug, patched_, kBaseLabel);
   has_stopped_ = has_stopped_ || (now == regression && !trials_.keep_going);
 }
 
 PatchFuzzResult PatchFuzzer::findings() {
   add_missing_repetitions();  // FuzzStrategy::on_result() can throw after it has added a bug
-  // FuzzCounters::programs includes the programs whose volume could not be formatted or mounted.
   PatchFuzzResult out{.file_system = state().settings.file_system,
                       .seconds = state().elapsed_seconds,
-                      .programs = state().counters.calls > 0 ? state().counters.programs : 0,
+                      .programs = state().counters.programs,
                       .skipped = skipped_,
+                      .avoided = state().counters.avoided,
+                      .steered_programs = state().counters.steered_programs,
+                      .unchecked_volumes = state().counters.unchecked_volumes,
                       .failure = failure_};
   for (size_t index = 0; index < state().bugs.size(); ++index) {
     const FuzzBug& bug = state().bugs[index];

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "commands/try/patch_fuzzer.h"
 
+#include <fmt/ranges.h>
 #include <gmock/gmock.h>
 
 #include "base/parse_json.h"
@@ -65,7 +66,7 @@ class PatchFuzzerTest : public StrategyTest {
     output["findings"] = nlohmann::json::array();
     if (output.contains("job")) {
       EXPECT_EQ(trial.kernel, "patched");
-      FuzzJob job{.counters = {.programs = 30, .calls = 900}};
+      FuzzJob job{.counters = {.programs = 30}};
       if (symptom) job.shrunk = {found_};
       if (change_job_) change_job_(job);
       output["job"] = job;
@@ -150,8 +151,55 @@ TEST_F(PatchFuzzerTest, OtherFailureOnTheBaseIsInconclusiveUnlessThePatchedKerne
   EXPECT_EQ(try_patch(on_base("fsck-fails", "wrong-data fsck-fails")), 1);
 }
 
-TEST_F(PatchFuzzerTest, KernelReportThatCameWithTheFindingStandsForIt) {
-  found_.symptoms = {"wrong-data", "fsck-fails", "kernel-OCFS2-ERROR"};
+TEST_F(PatchFuzzerTest, KernelReportOfTheBaseDoesNotClearAFindingThatOnlyCameWithIt) {
+  found_.symptoms = {"wrong-data", "kernel-OCFS2-ERROR"};
+  EXPECT_EQ(try_patch([](const Trial&) { return "kernel-OCFS2-ERROR"; }), 4);
+  EXPECT_EQ(fuzzing().at("findings").at(0).at("state"), "masked_on_base");
+}
+
+TEST_F(PatchFuzzerTest, PatchIsNotBlamedForWhatTheBaseNeverReaches) {
+  found_.finding.symptom = "fsck-X";
+  found_.symptoms = {"fsck-X"};
+  int patched_runs = 0;
+  EXPECT_EQ(try_patch([&](const Trial& trial) {
+              return trial.kernel == "base" || ++patched_runs == 1 ? "punch-hangs" : "fsck-X";
+            }),
+            4);
+  EXPECT_EQ(fuzzing().at("findings").at(0).at("state"), "masked_on_base");
+}
+
+TEST_F(PatchFuzzerTest, SingleHangOfTheBaseDoesNotClearThePatch) {
+  found_.finding.symptom = "punch-hangs";
+  found_.symptoms = {"punch-hangs"};
+  int base_runs = 0;
+  EXPECT_EQ(try_patch([&](const Trial& trial) {
+              return trial.kernel == "base" && ++base_runs > 1 ? "" : "punch-hangs";
+            }),
+            1);
+  EXPECT_THAT(text(), testing::ContainsRegex("times with the patch, 1 of [0-9]+ without"));
+}
+
+TEST_F(PatchFuzzerTest, LaterJobDoesNotAddAFindingAgain) {
+  // A pending suspect makes the fuzzer start another job.
+  int jobs = 0;
+  change_job_ = [&](FuzzJob& job) {
+    if (++jobs == 1) job.suspects.push_back({found_.program, found_.program, found_.finding});
+  };
+  keep_going_ = true;
+  EXPECT_EQ(try_patch(on_base("wrong-data", "wrong-data fsck-X")), 1);
+  EXPECT_EQ(jobs, 2);
+  EXPECT_EQ(fuzzing().at("findings").size(), 1U);
+}
+
+TEST_F(PatchFuzzerTest, InconclusiveFindingIsNotReportedAsAbsentFromTheBase) {
+  EXPECT_EQ(try_patch(on_base("", "")), 4);
+  EXPECT_THAT(read_file(run_dir_ / "findings/wrong-data-punch/report.txt"),
+              testing::Not(HasSubstr("on the base")));
+}
+
+TEST_F(PatchFuzzerTest, KernelReportStandsForItsConsequences) {
+  found_.finding.symptom = "kernel-OCFS2-ERROR";
+  found_.symptoms = {"kernel-OCFS2-ERROR", "wrong-data", "fsck-fails"};
   EXPECT_EQ(try_patch([](const Trial&) { return "kernel-OCFS2-ERROR"; }), 0);
   EXPECT_EQ(try_patch([](const Trial& trial) { return trial.kernel == "base" ? "" : "kernel-OCFS2-ERROR"; }),
             1);
@@ -239,7 +287,7 @@ TEST_F(PatchFuzzerTest, InterruptedRunNamesTheFindingThatIsNotShrunkYet) {
 TEST_F(PatchFuzzerTest, SearchThatCannotMountOnEitherKernelIsInconclusive) {
   found_.finding.symptom = "mount-fails-EINVAL";
   found_.symptoms = {"mount-fails-EINVAL"};
-  change_job_ = [](FuzzJob& job) { job.counters.calls = 0; };
+  change_job_ = [](FuzzJob& job) { job.counters.programs = 0; };
   EXPECT_EQ(try_patch([](const Trial&) { return "mount-fails-EINVAL"; }), 4);
   EXPECT_THAT(text(), StartsWith("Inconclusive: the fuzzer has run no program."));
 }
@@ -249,6 +297,18 @@ TEST_F(PatchFuzzerTest, FailuresThatTheSearchSkipsAreCounted) {
   EXPECT_EQ(try_patch(nullptr), 0);
   EXPECT_THAT(text(), HasSubstr("skipped 7 failures"));
   EXPECT_EQ(fuzzing().at("skipped").at("other-bug"), 5);
+}
+
+TEST_F(PatchFuzzerTest, AnswerCountsWhatWasNotTested) {
+  change_job_ = [](FuzzJob& job) {
+    job.counters = {.programs = 30, .avoided = {{"old", 26}}, .steered_programs = 26, .unchecked_volumes = 1};
+  };
+  EXPECT_EQ(try_patch(nullptr), 0);
+  EXPECT_THAT(
+      fmt::format("{}", fmt::join(split_words(text()), " ")),
+      HasSubstr(
+          "26 programs omitted operations that crash or hang the kernel. A failure prevented fsck on 1 volume."));
+  EXPECT_EQ(fuzzing().at("avoided").at("old"), 26);
 }
 
 TEST_F(PatchFuzzerTest, UnexecutedLinesFollowTheVerdictThatRefersToThem) {
