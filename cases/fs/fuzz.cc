@@ -5,6 +5,31 @@
 namespace o2lab {
 namespace fuzz_cases {
 
+/// The model lets a file system refuse these calls, so it would not notice if they never worked. Whether they
+/// work in a random program depends on where earlier programs have left free space.
+void expect_optional_calls_to_work(Lab& lab) {
+  const FuzzProgram program = parse_fuzz_program(R"(volume ocfs2
+node1 write a offset=0 length=16384 byte=1 count=2 stride=32768
+node1 fsync a
+node1 defragment a offset=0 length=49152 threshold=4194304
+node1 move-extents a offset=0 length=16384 goal=100663296
+node1 reflink b source=a
+node1 clone s/c source=a
+node1 write s/d offset=0 length=49152 byte=1
+node1 dedupe s/d source=a offset=0 length=4096 from=0
+node1 clone-range s/d source=a offset=8192 length=4096 from=4096
+node1 copy-range s/d source=a offset=16384 length=4096 from=8192
+)");
+  LabFuzzTarget target(lab);
+  FuzzRunner runner(target);
+  for (const FuzzFinding& finding : runner.run_on_new_volume(program, true))
+    lab.fail_with_data_corruption(finding.text());
+  const std::map<std::string, int64_t> successes = runner.take_successes();
+  for (const FuzzOperation& one : program.operations)
+    EXPECT_TRUE(successes.contains(info_of(one.kind).name)) << text_of(one) << " has failed:\n"
+                                                            << runner.last_trace();
+}
+
 LAB_CASE(
     Fuzz, FixedProgramsMatchTheModel, OnFileSystem("ocfs2"), ForFuzzing(),
     Guards("a fixed set of random programs gives the results of a POSIX file system on several formats")) {
@@ -13,12 +38,15 @@ LAB_CASE(
   const FuzzMix mix{.excluded = {Op::aio_write, Op::held_write, Op::disturb, Op::fail_reads, Op::power_cut,
                                  Op::kill, Op::fill},
                     .concurrency = false};
-  const FuzzCounters counters =
-      fuzz_in_case(lab, {.seed = 1, .volumes = 6}, {.mix = mix, .programs_per_volume = 12});
-  // The model lets a file system refuse these calls, so it would not notice if they never worked.
-  for (const char* name :
-       {"copy-range", "clone", "clone-range", "dedupe", "reflink", "defragment", "move-extents"})
-    EXPECT_TRUE(counters.successes.contains(name)) << name << " has never succeeded";
+  // A missing update of a time shows only if the kernel's clock has ticked since the previous update. The old
+  // time that set-mtime sets does not depend on that.
+  const KnownFuzzBug recent_times{.bug = "recent-times",
+                                  .file_system = "ocfs2",
+                                  .symptom = "(stale|wrong)-[mc]time",
+                                  .detail = R"( [+-]?[0-9]{1,4}\.[0-9]{3} s )"};
+  expect_optional_calls_to_work(lab);
+  fuzz_in_case(lab, {.seed = 1, .volumes = 6, .ignored = {recent_times}},
+               {.mix = mix, .programs_per_volume = 12});
 }
 
 LAB_CASE(

@@ -5,12 +5,14 @@
 
 namespace o2lab {
 
-FuzzCounters fuzz_in_case(Lab& lab, const FuzzCaseLimits& limits, FuzzSearchOptions options) {
+void fuzz_in_case(Lab& lab, const FuzzCaseLimits& limits, FuzzSearchOptions options) {
   FuzzJob job{.file_system = lab.spec().file_system,
               .seed = limits.seed,
               .end_volume = limits.volumes,
               .seconds = to_seconds(limits.host_time),
               .known = load_known_fuzz_bugs(default_known_fuzz_bugs_file())};
+  job.known.insert(job.known.end(), limits.ignored.begin(), limits.ignored.end());
+  options.always_avoids_known_crashes = true;  // a case cannot replace its nodes
   options.on_progress = [&](const std::string& text) { lab.record().set_step(text); };
   // Kernel reports become findings of the job, which tells the known ones apart.
   lab.record().tolerate_reports("");
@@ -31,7 +33,6 @@ FuzzCounters fuzz_in_case(Lab& lab, const FuzzCaseLimits& limits, FuzzSearchOpti
                                   job.counters.programs));
   lab.record().add_metric("fuzz_programs", static_cast<double>(job.counters.programs));
   lab.record().add_metric("fuzz_calls", static_cast<double>(job.counters.calls));
-  return job.counters;
 }
 
 }  // namespace o2lab

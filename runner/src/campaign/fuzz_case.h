@@ -10,12 +10,13 @@ namespace o2lab {
 struct FuzzCaseLimits {
   uint64_t seed = 0;
   int64_t volumes = 0;
-  Duration host_time = 1h;  ///< no volume is begun after this time
+  Duration host_time = 1h;                 ///< no volume is begun after this time
+  std::vector<KnownFuzzBug> ignored = {};  ///< findings to ignore besides those of the known bugs
 };
 
 /// Searches on the case's nodes. Each finding that is not in cases/fuzz-known.toml fails the case and gets a
 /// bug folder in findings/ of the case's directory. A finding that takes a node down ends the search
 /// unshrunk. The case needs the cluster of ForFuzzing().
-FuzzCounters fuzz_in_case(Lab& lab, const FuzzCaseLimits& limits, FuzzSearchOptions options = {});
+void fuzz_in_case(Lab& lab, const FuzzCaseLimits& limits, FuzzSearchOptions options = {});
 
 }  // namespace o2lab

@@ -115,7 +115,9 @@ class FuzzSearch {
     const int programs = options_.programs_per_volume > 0 ? options_.programs_per_volume
                          : volume.nodes == 1              ? 40
                                                           : 20;
-    fill_and_check_volume(random, volume, programs, number);
+    int left = programs;
+    do left -= fill_and_check_volume(random, volume, left, number);
+    while (options_.programs_per_volume > 0 && left > 0 && runner_.is_usable() && has_time());
     // A volume cannot be checked after disk errors, so these have one of their own.
     if (options_.mix.allows(Op::fail_reads, volume) && random.one_in(6) && runner_.is_usable() &&
         has_time()) {
@@ -128,11 +130,12 @@ class FuzzSearch {
     progress(fmt::format("volume {}", number));
   }
 
-  /// Runs up to `max_programs` programs on a new volume.
-  void fill_and_check_volume(FuzzRandom& random, const FuzzVolume& volume, int max_programs, int64_t number) {
+  /// Runs up to `max_programs` programs on a new volume, and returns their number.
+  int fill_and_check_volume(FuzzRandom& random, const FuzzVolume& volume, int max_programs, int64_t number) {
     ++job_.counters.volumes;
     const int64_t volumes_before = runner_.volume_count();
-    for (int i = 0; i < max_programs && (i == 0 || (runner_.can_reuse(volume) && has_time())); ++i) {
+    int count = 0;
+    for (; count < max_programs && (count == 0 || (runner_.can_reuse(volume) && has_time())); ++count) {
       search_program(random, volume, options_.mix);
       progress(fmt::format("volume {}", number));
     }
@@ -141,6 +144,7 @@ class FuzzSearch {
       ++job_.counters.unchecked_volumes;
     const std::vector<FuzzFinding> findings = runner_.finish_volume(true);
     triage(runner_.history(), findings);
+    return count;
   }
 
   void remove_costly_triggers(FuzzProgram& program) {
@@ -158,7 +162,7 @@ class FuzzSearch {
     FuzzProgram program{volume, draw_fuzz_program(random, volume, mix)};
     // A known crash would otherwise take most of the time. Some programs keep its trigger, which other bugs
     // may need too.
-    if (!random.one_in(8)) remove_costly_triggers(program);
+    if (!random.one_in(8) || options_.always_avoids_known_crashes) remove_costly_triggers(program);
     const std::vector<FuzzFinding> findings = runner_.run(program);
     if (runner_.is_mounted()) ++job_.counters.programs;
     triage(program, findings);

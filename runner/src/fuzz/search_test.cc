@@ -129,6 +129,30 @@ TEST(FuzzSearch, MostProgramsAvoidAKnownHang) {
   EXPECT_LT(2 * chmod_count(".*-hangs"), chmod_count("lost-data"));
 }
 
+TEST(FuzzSearch, TheFreeSpaceDoesNotChangeAFixedSetOfPrograms) {
+  const auto counters_of = [](bool has_space) {
+    HostFuzzTarget target;
+    target.has_space = has_space;
+    FuzzJob job = small_job();
+    run_fuzz_job(target, job, small_search());
+    return job.counters;
+  };
+  const FuzzCounters full = counters_of(false);
+  EXPECT_EQ(full.programs, 18);
+  EXPECT_EQ(full.successes.at("write"), counters_of(true).successes.at("write"));
+}
+
+TEST(FuzzSearch, CanAvoidAKnownHangInEveryProgram) {
+  HostFuzzTarget target;
+  FuzzJob job =
+      small_job({{.bug = "old", .file_system = "ocfs2", .symptom = ".*-hangs", .operations = {"chmod"}}});
+  job.end_volume = 8;
+  FuzzSearchOptions options = small_search();
+  options.always_avoids_known_crashes = true;
+  run_fuzz_job(target, job, options);
+  EXPECT_EQ(job.counters.successes["chmod"], 0);
+}
+
 TEST(FuzzSearch, CountsTheVolumesThatAKnownErrorLeavesUnchecked) {
   class FailingTarget : public HostFuzzTarget {
     std::vector<FuzzFinding> run(std::span<const FuzzCall>, std::vector<FuzzCallResult>&) override {
