@@ -179,6 +179,7 @@ refused 'bisect: no case' 2 'name exactly one case' bisect
 refused 'fuzz: no time' 2 '--time: must be positive' fuzz --time 0
 refused 'fuzz: a bad time' 2 'invalid duration' fuzz --time soon
 refused 'fuzz: an unknown file system' 2 'not a supported file system' fuzz --fs ext4
+refused 'fuzz: an unknown kernel to compare with' 2 '--against nosuch: no such flavour' fuzz --against nosuch
 refused 'fuzz: nothing to resume' 2 'there is no fuzz.json' fuzz --resume "$tmp"
 refused 'bisect: several cases' 2 'more than one case' bisect 'Storage.*'
 refused 'bisect: --cases' 2 'more than one case' bisect --cases 'Storage.*'

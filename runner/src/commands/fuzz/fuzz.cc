@@ -44,7 +44,12 @@ int send_program_to_lab(const std::string& lab) {
 }
 
 std::string reference_kernel_for(const FuzzArguments& arguments) {
-  if (!arguments.against.empty()) return arguments.against == kNoReference ? "" : arguments.against;
+  if (arguments.against == kNoReference) return "";
+  if (!arguments.against.empty()) {
+    if (const std::string error = flavour_error(arguments.run.repository, arguments.against); !error.empty())
+      fail(ErrorKind::input, "--against {}: {}", arguments.against, error);
+    return arguments.against;
+  }
   const KernelRef kernel(arguments.run.flavour);
   return kernel.is_debian() || kernel.variant() == "none" ? "" : kernel.base().with_variant("none").name();
 }
