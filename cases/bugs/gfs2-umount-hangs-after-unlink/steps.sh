@@ -5,7 +5,7 @@
 # Fs: gfs2
 # Selection: nightly
 node1 'echo data >/mnt/f'
-node2 'mkfifo /run/go; exec 3</mnt/f; (read -r </run/go) >/dev/null 2>&1 </dev/null & echo $! >/run/pid'
+node2 'mkfifo /run/go; exec 3</mnt/f; cat /run/go >/dev/null 2>&1 </dev/null & echo $! >/run/pid'
 node1 'rm /mnt/f'
 node1 '(umount /mnt && touch /run/umount.done) >/dev/null 2>&1 </dev/null &'
 wait_until 20 node1 test -e /run/umount.done
