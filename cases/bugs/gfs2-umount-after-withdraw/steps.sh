@@ -9,3 +9,5 @@ expect_report 'about to withdraw'
 node1 'echo 1 >/sys/fs/gfs2/lab:volume0/withdraw'
 node1 umount /mnt
 expect kept node2 cat /mnt/d/file
+# The audit needs a clean journal, which the withdraw does not leave.
+node1 mount -t gfs2 /dev/shared0 /mnt
