@@ -94,18 +94,22 @@ void RunStrategy::schedule_cases(WorkerPool& pool, const Rounds::Cases& cases) {
   total_trials_ = static_cast<int>(cases.size()) * round_count_;
   finished_trials_ = static_cast<int>(resumed_rounds_.size());
   const bool keep_order = options_.budget_end && options_.patterns.size() > 1;
+  const auto durations = expected_durations(options_);
+  // In a short run, a delay of the longest case would delay the end.
+  const bool is_long_run = std::ssize(cases) / limits_.workers > 2;
   rounds_.emplace(
       keep_order ? in_order_of_patterns(cases, options_.patterns) : cases,
       Rounds::Options{.workers = limits_.workers,
                       .rounds = static_cast<unsigned>(round_count_),
-                      .expected_duration = expected_durations(options_),
+                      .expected_duration = durations,
                       .fits = fits_host_,
                       .is_settled = [this](const RegisteredCase& one) { return needs_no_more_rounds(one); },
                       .has_result =
                           [this](const RegisteredCase& one, unsigned round) {
                             return resumed_rounds_.contains({one.full_name(), round});
                           },
-                      .keep_order = keep_order});
+                      .keep_order = keep_order,
+                      .first = is_long_run ? quick_first_case(cases, durations) : nullptr});
 }
 
 std::optional<Trial> RunStrategy::next_trial(const Trial*) {

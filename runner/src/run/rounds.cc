@@ -39,9 +39,9 @@ std::optional<Rounds::Slot> Rounds::next() {
   refill_waiting_cases();
   Cases running_cases;
   for (const Running& one : running_) running_cases.push_back(one.slot.one);
-  const bool is_short = !first_start_ && !options_.keep_order && options_.workers >= 3;
-  for (size_t i = 0; i < waiting_.size(); ++i) {
-    const RegisteredCase* one = waiting_[is_short ? waiting_.size() - 1 - i : i];
+  if (!first_start_ && !options_.keep_order && std::erase(waiting_, options_.first) > 0)
+    waiting_.insert(waiting_.begin(), options_.first);
+  for (const RegisteredCase* one : waiting_) {
     if (options_.fits && !options_.fits(running_cases, *one)) continue;
     std::erase(waiting_, one);
     running_.push_back({{one, started_rounds_ - 1}, Clock::now()});
@@ -101,6 +101,30 @@ std::optional<Duration> Rounds::time_left() const {
   for (const Running& one : running_)
     add(std::max(Duration::zero(), guess(one.slot.one) - (Clock::now() - one.since)));
   return std::max(longest, std::chrono::duration_cast<Duration>(sum / average_busy_workers()));
+}
+
+const RegisteredCase* quick_first_case(
+    const Rounds::Cases& cases, const std::function<Duration(const RegisteredCase&)>& expected_duration) {
+  const auto count_on_same_setup = [&](const CaseSpec& spec) {
+    const auto setup = [](const CaseSpec& of) {
+      return std::tie(of.nodes, of.volumes, of.ready, of.heartbeat_mode, of.stack, of.topology, of.flavour,
+                      of.kernels, of.format);
+    };
+    return std::ranges::count_if(cases,
+                                 [&](const RegisteredCase* one) { return setup(one->spec) == setup(spec); });
+  };
+  const RegisteredCase* best = nullptr;
+  std::pair<ptrdiff_t, Duration> best_rank;
+  for (const RegisteredCase* one : cases) {
+    const Duration duration = expected_duration(*one);
+    if (one->spec.nodes < 2 || duration == Duration::zero()) continue;
+    const std::pair rank(-count_on_same_setup(one->spec), duration);
+    if (best == nullptr || rank < best_rank) {
+      best = one;
+      best_rank = rank;
+    }
+  }
+  return best;
 }
 
 }  // namespace o2lab

@@ -13,8 +13,8 @@
 namespace o2lab {
 
 /// Schedules a list of cases on the workers, round after round; a round runs each case once. A worker takes
-/// the longest remaining case, so that no long case starts when everything else is done. With three or more
-/// workers, the very first case is the shortest, so that the first verdict comes early.
+/// the longest remaining case, so that no long case starts when everything else is done. Options::first
+/// precedes all others, so that the first verdict comes early.
 class Rounds {
  public:
   using Cases = std::vector<const RegisteredCase*>;
@@ -33,7 +33,8 @@ class Rounds {
     std::function<bool(const RegisteredCase&)> is_settled = {};
     /// Returns true if this round of the case, counted from 0, has a result from before --resume.
     std::function<bool(const RegisteredCase&, unsigned round)> has_result = {};
-    bool keep_order = false;  ///< start the cases in the given order, whatever their durations
+    bool keep_order = false;                ///< start the cases in the given order, whatever their durations
+    const RegisteredCase* first = nullptr;  ///< the case that starts the run, unless keep_order is set
   };
   struct Slot {
     const RegisteredCase* one;
@@ -78,5 +79,11 @@ class Rounds {
   std::optional<TimePoint> first_start_;  ///< when the first trial started
   Duration busy_time_{};                  ///< the sum of the durations of all ended trials
 };
+
+/// Returns the case that gives an early and meaningful first verdict: the shortest one on the most common
+/// set-up with several nodes. The other cases on that set-up can use its checkpoint. Returns null if no such
+/// case has a known duration.
+const RegisteredCase* quick_first_case(
+    const Rounds::Cases& cases, const std::function<Duration(const RegisteredCase&)>& expected_duration);
 
 }  // namespace o2lab

@@ -50,12 +50,17 @@ TEST(Rounds, AmongUnknownDurationsTakesLongGoesFirst) {
   EXPECT_THAT(remaining(rounds), ElementsAre("marked 0", "five 0", "fresh 0"));
 }
 
-TEST(Rounds, WithThreeWorkersOnlyTheFirstCaseIsTheShortest) {
-  Rounds rounds({&kLong, &kShort, &kFresh, &kFive}, {.workers = 3, .expected_duration = by_name});
-  EXPECT_EQ(next(rounds), "short 0");
-  EXPECT_EQ(next(rounds), "five 0");
-  rounds.on_end("S.short", 0, 2s);
-  EXPECT_THAT(remaining(rounds), ElementsAre("fresh 0", "long 0"));
+TEST(Rounds, TheFirstCasePrecedesOnlyTheFirstRound) {
+  Rounds rounds({&kLong, &kShort, &kFive}, {.rounds = 2, .expected_duration = by_name, .first = &kShort});
+  EXPECT_THAT(remaining(rounds), ElementsAre("short 0", "five 0", "long 0", "five 1", "long 1", "short 1"));
+}
+
+TEST(QuickFirstCase, IsTheShortestOnTheMostCommonSetUpWithSeveralNodes) {
+  const RegisteredCase single = make("short", 1), rare = make("short", 2), unknown = make("unknown");
+  EXPECT_EQ(quick_first_case({&single, &single, &single, &single, &rare, &unknown, &kLong, &kShort}, by_name),
+            &kShort);
+  EXPECT_EQ(quick_first_case({&rare, &unknown, &kLong}, by_name), &kLong);
+  EXPECT_EQ(quick_first_case({&single, &unknown}, by_name), nullptr);
 }
 
 TEST(Rounds, CaseThatFitsOvertakesOneThatDoesNot) {
