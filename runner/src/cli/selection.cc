@@ -2,6 +2,8 @@
 #include "cli/selection.h"
 
 #include <algorithm>
+#include <array>
+#include <string_view>
 
 #include "base/error.h"
 #include "base/installed.h"
@@ -24,6 +26,30 @@
 #include "storage/storage.h"
 
 namespace o2lab {
+
+namespace {
+
+/// The selection smoke. A new kernel needs a new checkpoint for each cluster set-up, so these cases share few
+/// set-ups. lab/docs/kernel-changes.md lists what they check.
+constexpr std::array<std::string_view, 10> kSmokeCases{
+    "Heartbeat.KilledNodeIsDeclaredDownInTime",
+    "FailoverUser.KilledOfTwoIsRecoveredWhenItsLinkGoes",
+    "FencingUser.OwnLinkRemovedUnderAMountResets",
+    "Failover.DirtyJournalIsReplayedAndLocksAreGranted",
+    "Recovery.FileDeletedAndOpenOnTheDeadNode",
+    "Fencing.OneOfThreeCutOffTheNetworkFences",
+    "FileRecovery.SharedLockWhoseMasterDies",
+    "SharedChanges.Content",
+    "SharedChanges.NamesAndAttributes",
+    "SharedChanges.RightsAndTimes",
+};
+
+/// Returns true for the cases of kSmokeCases, and for their variants on other stacks and storage (NAME/dlm).
+bool is_smoke_case(std::string_view name) {
+  return std::ranges::count(kSmokeCases, name.substr(0, name.find('/'))) > 0;
+}
+
+}  // namespace
 
 void reject_unknown_patterns(const std::vector<std::string>& patterns) {
   for (const std::string& pattern : patterns)
@@ -64,6 +90,7 @@ bool is_case_selected(const CaseChoice& choice, const RegisteredCase& one) {
   const auto& patterns = choice.patterns;
   if (std::find(patterns.begin(), patterns.end(), name) != patterns.end()) return true;
   if (choice.selection == "lab-test" && one.spec.selection == Selection::nightly) return false;
+  if (choice.selection == "smoke" && !is_smoke_case(name)) return false;
   return patterns.empty() || std::any_of(patterns.begin(), patterns.end(), [&](const std::string& pattern) {
            return wildcard_matches(pattern, name);
          });
@@ -143,8 +170,17 @@ void select_cases_by_cluster_stack(CaseChoice& choice, const std::string& run_to
              kPlainStorage, topology.name, topology.storage);
     }
   }
-  choice.patterns =
-      select_storage_variants(storages, stack_choice, choice.patterns, choice.selection != "lab-test");
+  const std::vector<std::string> given = choice.patterns;
+  choice.patterns = select_storage_variants(storages, stack_choice, given, choice.selection != "lab-test");
+  if (choice.selection != "smoke" || choice.patterns == given) return;
+  // The patterns are now full names, which would run whatever the selection.
+  std::erase_if(choice.patterns, [&](const std::string& name) {
+    return !is_smoke_case(name) && std::ranges::count(given, name) == 0 &&
+           std::ranges::count(given, name.substr(0, name.find('/'))) == 0;
+  });
+  if (choice.patterns.empty())
+    fail(ErrorKind::input,
+         "--selection smoke: none of its cases matches on this stack and storage: use --selection all");
 }
 
 void add_stack_options(Args& args, std::vector<std::string>& stacks, std::vector<std::string>& file_systems) {

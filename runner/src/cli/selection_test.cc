@@ -42,5 +42,19 @@ TEST(DefaultTopology, UsesKernelTimeoutsForTheNightlySelection) {
   EXPECT_EQ(topology_for("Script", "real", "nightly"), "kernel-defaults");
 }
 
+TEST(SmokeSelection, HasItsCasesTheirVariantsAndCasesGivenByFullName) {
+  const auto is_selected = [](const char* name, std::vector<std::string> patterns) {
+    RegisteredCase one;
+    one.spec.suite = "SharedChanges";
+    one.spec.name = name;
+    return is_case_selected({std::move(patterns), "smoke", {}, {}}, one);
+  };
+  EXPECT_TRUE(is_selected("RightsAndTimes", {}));
+  EXPECT_TRUE(is_selected("RightsAndTimes/dlm", {}));
+  EXPECT_FALSE(is_selected("RightsAndTimes", {"Fencing.*"}));
+  EXPECT_FALSE(is_selected("Other", {"SharedChanges.*"}));
+  EXPECT_TRUE(is_selected("Other", {"SharedChanges.Other"}));
+}
+
 }  // namespace selection_test
 }  // namespace o2lab
