@@ -11,6 +11,7 @@
 #include "cli/selection.h"
 #include "kernel/builds.h"
 #include "kernel/custom_kernels.h"
+#include "kernel/kernel_builder.h"
 #include "kernel/kernel_ref.h"
 #include "kernel/node_builds.h"
 #include "run/kernel_choice.h"
@@ -37,6 +38,15 @@ void check_space_and_announce_first_build(const RunOptions& run, const std::stri
   fmt::print(stderr, "o2lab: building the kernel and the root image of the nodes in {}\n", cache.native());
 }
 
+/// Only the images other than the default one can run GFS2.
+void build_deferred_modules_for_image(const RunOptions& run, const std::string& image, const StopFd& stop) {
+  if (image == kDefaultImageName || !image_is_built(run.repository, image) ||
+      !kernel_is_built(run.repository, run.flavour))
+    return;
+  if (const KernelBuild kernel = load_kernel(run.repository, run.flavour); has_deferred_modules(kernel))
+    KernelBuilder(run.repository, stop).build_deferred_modules(kernel, stderr);
+}
+
 }  // namespace
 
 void prepare_run(const RunOptions& run, const StopFd& stop, const std::string& image) {
@@ -50,6 +60,7 @@ void build_for_run(const RunOptions& run, const StopFd& stop, const std::string&
   if (!is_installed()) {
     if (kernel == "custom" && has_kernel_config_variable())
       build_kernel(run.repository, kernel, stop, stderr);
+    build_deferred_modules_for_image(run, image, stop);
     return;
   }
   check_space_and_announce_first_build(run, image);
@@ -65,6 +76,7 @@ void build_for_cases(const RunOptions& run, const CaseChoice& cases, const StopF
     kernels.merge(kernel_flavours_for_case(run, one.spec));
     images.insert(find_topology(effective_topology_name(one.spec, run.topology)).image);
   }
+  for (const std::string& image : images) build_deferred_modules_for_image(run, image, stop);
   kernels.erase(run.flavour);
   for (const std::string& kernel : kernels)
     if (is_debian_name(kernel)) ensure_kernel_built(run.repository, kernel, stop, stderr);

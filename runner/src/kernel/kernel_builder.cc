@@ -38,6 +38,10 @@ std::string source_for_rebuild(const KernelBuild& build) {
 
 }  // namespace
 
+bool has_deferred_modules(const KernelBuild& kernel) {
+  return kernel.info.contains("deferred");
+}
+
 std::string KernelBuilder::chosen_source() const {
   const char* from_environment = std::getenv("KERNEL_SRC");
   return source_.value_or(from_environment == nullptr ? "" : from_environment);
@@ -100,6 +104,17 @@ void KernelBuilder::build(const KernelRef& kernel, std::FILE* progress) const {
   variables["KERNEL"] = kernel.name();
   if (source_) variables["KERNEL_SRC"] = *source_;
   run_build_script(repository_, {kKernelBuildScript}, variables, stop_, progress);
+}
+
+void KernelBuilder::build_deferred_modules(const KernelBuild& kernel, std::FILE* progress) const {
+  run_build_script(repository_, {kKernelBuildScript},
+                   {{"KERNEL", "stock"},
+                    {"KERNEL_LINK", kernel.flavour},
+                    {"KERNEL_SRC", source_for_rebuild(kernel)},
+                    {"SERIES", kernel.info.value("series", "")},
+                    {"FIXES", "all"},
+                    {"O2LAB_MINIMAL", ""}},
+                   stop_, progress);
 }
 
 void KernelBuilder::build_prefixes(const std::string& flavour, const std::string& series,

@@ -12,6 +12,12 @@
 
 namespace o2lab {
 
+struct KernelBuild;
+
+/// Returns true if the kernel lacks gfs2.ko, because `make lab-test` or `make smoke` did not need it
+/// (kernel-config/lib/minimal.sh).
+bool has_deferred_modules(const KernelBuild& kernel);
+
 /// A part of a series file: a named group of consecutive patches.
 struct SeriesPart {
   std::string name;
@@ -64,6 +70,8 @@ class KernelBuilder {
 
   /// Builds a kernel as `make kernel` does.
   void build(const KernelRef& kernel, std::FILE* progress) const;
+  /// Builds `kernel` again from the same source and series, with the modules that its build has deferred.
+  void build_deferred_modules(const KernelBuild& kernel, std::FILE* progress) const;
   /// Builds the modules of every prefix of the series, as KernelRef::with_prefixes() of the flavour. The
   /// first build may take minutes.
   void build_prefixes(const std::string& flavour, const std::string& series, std::FILE* progress) const;

@@ -9,6 +9,7 @@
 #include "base/strings.h"
 #include "base/toml_reader.h"
 #include "cluster/volume_disks.h"
+#include "kernel/kernel_builder.h"
 #include "stack/corosync.h"
 #include "stack/dlm_line.h"
 #include "stack/o2cb_script.h"
@@ -240,6 +241,8 @@ std::string dlm_requirements_error(const ClusterPlan& plan) {
         topology.name);
   for (int node = 1; node <= plan.nodes; ++node) {
     const KernelBuild& kernel = kernel_of(plan, node);
+    if (is_gfs2(topology) && has_deferred_modules(kernel))
+      return fmt::format("the kernel {} was built without gfs2.ko: make kernel", kernel.flavour);
     const std::string config = read_file_or_empty(kernel.dir / "config");
     const char* option = is_gfs2(topology) ? "GFS2_FS_LOCKING_DLM" : "OCFS2_FS_USERSPACE_CLUSTER";
     if (!contains(config, fmt::format("\nCONFIG_{}=", option)))

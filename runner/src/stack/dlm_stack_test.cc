@@ -46,6 +46,8 @@ TEST_F(DlmPlan, ReportsMissingRequirementsBeforeBoot) {
               HasSubstr("with --cluster-name=other the volume would not belong"));
   plan_.topology.file_system = "gfs2";
   EXPECT_THAT(stack_requirements_error(plan_), HasSubstr("the kernel lab has no CONFIG_GFS2_FS_LOCKING_DLM"));
+  kernel_.info["deferred"] = {"fs/gfs2"};
+  EXPECT_THAT(stack_requirements_error(plan_), HasSubstr("built without gfs2.ko: make kernel"));
   plan_.topology.host_power = false;
   EXPECT_THAT(stack_requirements_error(plan_), HasSubstr("node.host_power = true"));
   image_.info["packages"].erase("dlm-controld");
