@@ -1,15 +1,15 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# `make lab-test`: builds the additional kernels and images that the cases need, and runs the cases. In this project's own CI
-# (O2LAB_CI, set by .ci/run), the tests of the lab itself follow.
-# Usage: lab-test.sh KERNEL STACK FS LABS PATTERN_COUNT [ARGUMENT of `o2lab run`…]
-# The Makefile describes the first four arguments. PATTERN_COUNT is the number of case patterns that the user has set in CASES.
+# `make lab-test` and `make smoke`: builds the additional kernels and images that the cases need, and runs the cases. In this
+# project's own CI (O2LAB_CI, set by .ci/run), the tests of the lab itself follow.
+# Usage: lab-test.sh lab-test|smoke KERNEL STACK FS LABS PATTERN_COUNT [ARGUMENT of `o2lab run`…]
+# The Makefile describes KERNEL, STACK, FS and LABS. PATTERN_COUNT is the number of case patterns that the user has set in CASES.
 set -euo pipefail
 
 # shellcheck source=runner/tests/make_lib.sh
 source "$(dirname "$0")/../runner/tests/make_lib.sh"
-kernel=$1 stack=$2 file_system=$3 jobs=$4 pattern_count=$5
-shift 5
+target=$1 kernel=$2 stack=$3 file_system=$4 jobs=$5 pattern_count=$6
+shift 6
 
 die() {
   echo "make: $1" >&2
@@ -24,10 +24,22 @@ needs_debug_kernel() {
 
 needs_unpatched_kernel() { [[ -z $stack && $kernel != debian* && ${SERIES:-} != none ]]; }
 
-is_full_ci_run() { [[ -n ${O2LAB_CI:-} && -z $stack && $pattern_count == 0 ]]; }
+# may_select FILTER ARGUMENT…: fails if the arguments select no case for which the jq FILTER is true. `o2lab list` refuses most
+# options of `o2lab run`, and scripts. Any case may then be selected.
+may_select() {
+  local cases
+  [[ $target == smoke ]] || ((pattern_count > 0)) || return 0
+  if ! cases=$("$o2lab" list --json --selection "${target/lab-test/all}" "${@:2}" 2>/dev/null); then
+    [[ $target != smoke ]] || ((pattern_count > 0))
+    return
+  fi
+  jq -e "any($1)" <<<"$cases" >/dev/null
+}
 
-if needs_debug_kernel; then build_kernel debug; fi
-if needs_unpatched_kernel; then build_kernel "$kernel@none"; fi
+is_full_ci_run() { [[ -n ${O2LAB_CI:-} && $target == lab-test && -z $stack && $pattern_count == 0 ]]; }
+
+if needs_debug_kernel && may_select '.kernel == "debug"' "$@"; then build_kernel debug; fi
+if needs_unpatched_kernel && may_select .kernels "$@"; then O2LAB_MINIMAL=yes build_kernel "${kernel%@*}@none"; fi
 
 # Only this project's CI has a time limit. A user's run may take any time, for example with ARGS="--repeat 20".
 options=() stack_cases=() limit=31536000
@@ -39,7 +51,12 @@ case $stack in
   dlm | controld) options=(--selection all --stack "$stack" --fs "$file_system") ;;
   *) die "no such STACK=$stack; there are: pacemaker, watch, dlm, controld" ;;
 esac
+[[ $target-$stack != smoke-watch ]] || die 'the selection smoke has no cases for STACK=watch: use make lab-test STACK=watch'
 [[ $file_system == ocfs2 || $stack == dlm || $stack == controld ]] || die "FS=$file_system needs STACK=dlm"
+if [[ $target == smoke ]]; then
+  options=(--selection smoke) stack_cases=()
+  if [[ -n $stack ]]; then options+=(--stack "$stack" --fs "$file_system"); fi
+fi
 if ((pattern_count > 0)); then stack_cases=(); fi
 if [[ -n $stack ]]; then
   build_stack_image
@@ -56,4 +73,4 @@ is_full_ci_run || exec_step "${cases_step[@]}"
 run_step "${cases_step[@]}"
 O2LAB=$root/$o2lab run_step 'robustness tests' 1500 TERM runner/tests/robust_test.sh
 ninja -C build/runner --quiet releases
-exec_step 'cases of earlier releases' 600 TERM runner/tests/promises_test.sh --kernel "$kernel" Heartbeat.RegionOnDiskNamesTheMountedNodes
+O2LAB_MINIMAL=yes exec_step 'cases of earlier releases' 600 TERM runner/tests/promises_test.sh --kernel "$kernel" Heartbeat.RegionOnDiskNamesTheMountedNodes

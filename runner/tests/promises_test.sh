@@ -180,18 +180,19 @@ check_o2lab 0 '^\[\]$' status --json
 check_o2lab 0 'case\.cc' new-bug name-lost-after-read-error
 
 make -C "$repository" -p help >"$tmp/targets"
-for target in deps kernel image runner test lab-test night-builds lab-nightly judge-test morning-test try-test hosts-test packages posting \
+for target in deps kernel image runner test lab-test smoke night-builds lab-nightly judge-test morning-test try-test hosts-test packages posting \
   servers bench bench-peers format lint clean distclean; do
   check "make $target" grep -q "^$target:" "$tmp/targets"
 done
 # check_make_runs REGEX ARGUMENT…: checks that make would run a command that matches. The command is printed instead of run.
 check_make_runs() {
   # shellcheck disable=SC2016 # for the shell of make
-  make -C "$repository" -o deps -o runner PART='echo $$KERNEL_SRC $$SERIES $$RELEASE' "${@:2}" >"$tmp/out"
+  make -C "$repository" -o deps -o minimal PART='echo $$KERNEL_SRC $$SERIES $$RELEASE' "${@:2}" >"$tmp/out"
   check "make ${*:2}" grep -qE -- "$1" "$tmp/out"
 }
 check_make_runs 'run --kernel debug --jobs 4 .*--repeat 2 Locking\.\*' lab-test KERNEL=debug LABS=4 ARGS='--repeat 2' CASES='Locking.*'
 check_make_runs 'run .*FailoverStack\.\*' lab-test STACK=pacemaker
+check_make_runs 'run --kernel lab --jobs auto --selection smoke$' smoke KERNEL=lab
 check_make_runs 'run .*FailoverWatch\.\*' lab-test STACK=watch
 check_make_runs '^7\.3 none .*kernel-config/build\.sh' kernel KERNEL_SRC=7.3 SERIES=none
 check_make_runs '^trixie .*images/build\.sh stack' image IMAGE=stack RELEASE=trixie

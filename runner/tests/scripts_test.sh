@@ -60,6 +60,46 @@ code=0
 "$repository/runner/tests/part.sh" part 100 TERM sh <<<'exit 7' || code=$?
 check 'part.sh: passes on input and exit code' test "$code" = 7
 
+parallel=$repository/lab/build-parallel.sh
+mkfifo "$tmp/meeting"
+check 'build-parallel.sh: runs the builds at the same time' \
+  test "$(timeout 20 "$parallel" "cat $tmp/meeting" "sh -c 'echo met >$tmp/meeting'")" = met
+long_build="$repository/runner/tests/part.sh build 100 TERM flock $tmp/lock sh -c 'trap \"echo noise >&2\" TERM; touch $tmp/begun; sleep 100'"
+rm -f "$tmp/begun"
+code=0
+timeout 50 "$parallel" "$long_build" "sh -c 'until [ -e $tmp/begun ]; do sleep 0.1; done; echo broken >&2; exit 4'" 2>"$tmp/err" || code=$?
+check 'build-parallel.sh: a failure gives its exit code and only its message' test "$code $(<"$tmp/err")" = '4 broken'
+check 'build-parallel.sh: a failure ends the other builds' flock -n "$tmp/lock" true
+for signal in INT TERM HUP KILL; do
+  rm -f "$tmp/begun"
+  env --default-signal=INT "${env_of_lab[@]}" "$parallel" true "$long_build" >"$tmp/out" 2>&1 &
+  until_true 30 test -e "$tmp/begun"
+  code=0
+  { kill -s "$signal" $! && wait $! || code=$?; } 2>/dev/null
+  check "build-parallel.sh: SIG$signal ends the builds" flock -w 20 "$tmp/lock" test "$code" = $((128 + $(kill -l "$signal")))
+done
+
+# The first commit of this fake project has no target smoke. The second fails its smoke run if the patch has been edited.
+project=$tmp/project
+mkdir -p "$project"/{runner/tests,kernel-config/patches} "$tmp/bench"
+cp "$repository/runner/tests/first_run_bench.sh" "$project/runner/tests/"
+touch "$project/kernel-config/patches/series"
+cat >"$project/Makefile" <<'MAKE'
+lab-test:
+	test -z "$$KERNEL" && mkdir -p results/1/cases/A $$XDG_CACHE_HOME/o2lab/checkpoints
+	head -c 1500000 /dev/urandom >$$XDG_CACHE_HOME/o2lab/checkpoints/1
+	echo '{"verdict": "pass"}' >results/1/cases/A/verdict.json
+MAKE
+commit_project() { git -C "$project" add -A && git -C "$project" -c user.name=a -c user.email=a@example.org commit -qm commit; }
+git init -q "$project" && commit_project
+printf 'smoke:\n\t! grep -q edited kernel-config/patches/bench.patch\n' >>"$project/Makefile" && commit_project
+code=0
+KERNEL=debug TMPDIR=$tmp/bench "$project/runner/tests/first_run_bench.sh" HEAD~ HEAD >"$tmp/out" 2>"$tmp/err" || code=$?
+check 'first_run_bench.sh: three times for both commits' test "$(grep -cE '^[^0-9]+[0-9]+ s \| [0-9]+ s \|' "$tmp/out")" = 3
+check 'first_run_bench.sh: the size of the checkpoints and its ratio' grep -qF '| 2 MB | 2 MB | 1.00 |' "$tmp/out"
+check 'first_run_bench.sh: marks a failed run' grep -qE 'smoke \| +\| [0-9]+ s \(failed\) \| \|$' "$tmp/out"
+check 'first_run_bench.sh: exits with 1 after a failed run, and leaves no clone' test "$code" = 1 -a -z "$(ls "$tmp/bench")"
+
 check 'o2lab cp: every image has an sftp server' test -z "$(grep -Lx openssh-sftp-server "$repository"/images/*.packages)"
 
 check 'lab/docs/bugs.md is current' "$repository/cases/bugs/write-list.sh" --check
