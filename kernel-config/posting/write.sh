@@ -53,13 +53,16 @@ check_security_field() {
   [[ -z $line ]] || die 2 "$group: malformed header field '$line': write 'Security: IMPACT', with a sentence on what is exposed to whom"
 }
 
-# list_selected_patches: prints the paths of the selected patches, one per line. Each argument is a patch number, "fixes" or
-# "series". A fix that is not applied to this source is skipped.
+# list_selected_patches: prints the paths of the selected patches, one per line. Each argument is the number of a fix, "fixes"
+# or "series". A fix that is not applied to this source is skipped. A patch of the series may have the same number as a fix.
 list_selected_patches() { # NUMBER|fixes|series...
-  local word i
+  local word i name
   for word; do
     for i in "${!patches[@]}"; do
-      if [[ ${patches[i]##*/} == "$word"-* || $word-$((i < fixes_end)) =~ ^(fixes-1|series-0)$ ]]; then printf '%s\n' "${patches[i]}"; fi
+      name=${patches[i]##*/}
+      case $word-$((i < fixes_end)) in
+        fixes-1 | series-0 | "${name%%-*}-1") printf '%s\n' "${patches[i]}" ;;
+      esac
     done
   done
 }
@@ -179,7 +182,7 @@ write_posting_group() {
   { printf '\n%s: %s\n' "$name" "$(posting_group_field State)"; print_index_entries; } >>"$work/posting/index.txt"
   mapfile -t own < <(list_selected_patches $(posting_group_field Patch | cut -d' ' -f1))
   if [[ -z $(posting_group_field Subject) ]] || ((${#own[@]} == 0)); then return; fi
-  last=$(list_selected_patches $(posting_group_field Last))
+  last=$(printf '%s\n' "${own[@]}" | sed -n "\,/$(posting_group_field Last)-[^/]*\$,p")
   if [[ -n $last ]]; then mapfile -t own < <(printf '%s\n' "${own[@]}" | grep -vxF "$last"; printf '%s\n' "$last"); fi
   mapfile -t after < <(list_selected_patches $(posting_group_field After))
   git_in_posting_tree checkout -q --detach source

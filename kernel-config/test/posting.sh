@@ -54,6 +54,17 @@ test_posting() {
   expect_same 'lists of recipients' "$(count_of 'a list')" 2
 }
 
+test_posting_separates_a_fix_from_a_series_patch_with_its_number() {
+  new_posting_repo posting_same_number
+  local patches=$repo/kernel-config/patches
+  mv "$patches"/{0001,01}-twenty.patch
+  sed -i s/0001-twenty/01-twenty/ "$patches/series"
+  post 'Ann Other <ann@example.invalid>'
+  expect_code 0
+  out=$(cat "$repo"/build/posting/1-two/*)
+  expect_output '[PATCH 2/2] ocfs2: 01-a.patch'
+}
+
 test_posting_addresses_security_fixes_privately() {
   new_posting_repo posting_security
   local mails=$repo/build/posting groups=$repo/kernel-config/posting/groups group
