@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "fuzz/file_sketch.h"
+#include "fuzz/initial_state.h"
 
 namespace o2lab {
 
@@ -17,6 +18,11 @@ bool is_asynchronous(const FuzzOperation& one) {
 
 bool is_sync(const FuzzOperation& one) {
   return one.kind == Op::fsync || one.kind == Op::syncfs || (one.writes_bytes() && one.argument != 0);
+}
+
+bool only_reads(const FuzzOperation& one) {
+  return one.has(kReads) || one.kind == Op::stat || one.kind == Op::check || one.kind == Op::seek_data ||
+         one.kind == Op::fiemap || one.kind == Op::access || one.kind == Op::readlink || one.kind == Op::list;
 }
 
 class ProgramGenerator {
@@ -37,11 +43,9 @@ class ProgramGenerator {
     if (style_.has_many_entries)
       out_.push_back(
           {.kind = Op::add_entry, .offset = style_.first_entry + 50, .count = cluster_ / 15, .stride = 1});
-    if (mix_.has_disk_errors) {
-      add_operations(style_.length / 2);
-      out_.push_back({.node = other_node(), .kind = Op::fail_reads});
-    }
+    if (style_.has_initial_state) add_initial_state();
     add_operations(style_.length);
+    if (mix_.has_disk_errors) add_calls_with_failing_reads();
     style_.crash ? add_crashes() : maybe_reload_inodes();
     // fsck.ocfs2 aborts on a file that shares clusters with itself, and would then check nothing else.
     if (shares_within_file_ || random_.one_in(6)) out_.push_back({.kind = Op::remove_all});
@@ -51,6 +55,44 @@ class ProgramGenerator {
  private:
   bool allows(Op kind) const { return mix_.allows(kind, volume_); }
 
+  void add_initial_state() {
+    if (style_.uses(Op::add_entry))
+      out_.push_back({.kind = Op::add_entry, .offset = style_.first_entry, .count = 30, .stride = 1});
+    const auto names_file = [](Op kind) { return (info_of(kind).traits & kNamesFile) != 0; };
+    if (!style_.crash && std::ranges::none_of(style_.operations, names_file)) return;
+    for (int file = 0; file < std::min<int64_t>(style_.files, 3); ++file) {
+      for (FuzzOperation one : draw_initial_state(random_, volume_, mix_, style_, file)) {
+        draw_bytes(one);
+        add(one);
+      }
+      // Only what a node has cached can go stale.
+      if (style_.switch_percent > 0 && random_.one_in(2))
+        out_.push_back({.node = other_node(), .kind = Op::check, .file = file});
+    }
+  }
+
+  /// Every operation has its own error paths, so the failing node tries them all. It must read the inodes
+  /// again if the other node has changed the files last. Otherwise it fails later, on extents or data.
+  void add_calls_with_failing_reads() {
+    out_.back().concurrent = false;
+    const int last_writer = random_.one_in(3) ? node_ : other_node();
+    for (const int node : {node_, last_writer})
+      for (int file = 0; file < style_.files; ++file)
+        add({.node = node, .kind = Op::write, .file = file, .length = 2 * cluster_, .byte = draw_byte()});
+    out_.push_back({.node = node_, .kind = Op::fail_reads});
+    const std::span<const FuzzOperationInfo> all = fuzz_operations();
+    // The operations that close files come last, because the node could not open them again.
+    for (const bool on_open_files : {true, false})
+      for (const FuzzOperationInfo& info : all) {
+        if (info.weight == 0 || info.kind == Op::remount || !allows(info.kind) ||
+            ((info.traits & kUsesDescriptor) != 0) != on_open_files || random_.one_in(3))
+          continue;
+        FuzzOperation one = draw(info.kind);
+        if (one.has(kHasSource) && one.has(kRange) && random_.one_in(2)) one.source = one.file;
+        if (operation_error(one).empty()) add(one);
+      }
+  }
+
   /// Adds about `count` operations. With `ends_at_sync`, none follows a call that promises durability.
   void add_operations(int64_t count, bool ends_at_sync = false) {
     for (const int64_t end = std::ssize(out_) + count; std::ssize(out_) < end;) {
@@ -58,7 +100,10 @@ class ProgramGenerator {
       if (follows_concurrent || (!ends_at_sync && random_.percent(style_.switch_percent)))
         node_ = other_node();
       FuzzOperation operation =
-          follows_concurrent && random_.one_in(2) ? counterpart_of(out_.back()) : draw();
+          follows_concurrent && random_.one_in(2)
+              ? counterpart_of(out_.back())
+              : draw(style_.operations.at(random_.below(std::ssize(style_.operations))));
+      if (style_.has_reader) operation.node = node_ = only_reads(operation) ? 2 : 1;
       operation.concurrent =
           !follows_concurrent && !ends_at_sync && random_.percent(style_.concurrent_percent);
       if (!operation_error(operation).empty()) continue;
@@ -78,6 +123,12 @@ class ProgramGenerator {
     next_byte_ += style_.max_pieces;
     const int64_t byte = style_.has_few_bytes ? 1 + random_.below(2) : 1 + next_byte_ % 247;
     return byte == kStaleByte ? byte + 1 : byte;
+  }
+
+  void draw_bytes(FuzzOperation& one) {
+    if (info_of(one.kind).fields[3] != nullptr && one.kind != Op::defragment) one.byte = draw_byte();
+    if (one.writes_bytes() && one.length > kSectorBytes && one.count == 1)
+      one.pieces = 1 + random_.below(style_.max_pieces);
   }
 
   /// Prefers offsets near EOF and at or next to the boundaries of sectors, blocks, pages and clusters.
@@ -104,11 +155,12 @@ class ProgramGenerator {
     const int64_t size = size_of(one.file), source_size = size_of(one.source);
     if (one.has(kRange)) one.offset = draw_offset(size);
     if ((one.kind == Op::mmap_write || one.has(kReads)) && size > 0 && !random_.one_in(4)) one.offset %= size;
-    // OCFS2 completes a direct write that extends the file before it returns.
-    const bool stays_in_file = is_asynchronous(one) && size >= kSectorBytes && !random_.one_in(6);
-    if (stays_in_file) one.offset %= size - kSectorBytes + 1;
+    // OCFS2 completes an AIO write before it returns if the write extends the file or has a partial block.
+    const int64_t block = volume_.block;
+    const bool stays_in_flight = is_asynchronous(one) && size >= block && !random_.one_in(6);
+    if (stays_in_flight) one.offset = one.offset % (size - block + 1) / block * block;
     one.length = draw_length(one.offset, size);
-    if (stays_in_file) one.length = std::min(one.length, (size - one.offset) / kSectorBytes * kSectorBytes);
+    if (stays_in_flight) one.length = std::min(one.length + block - 1, size - one.offset) / block * block;
     if (one.has(kHasSource)) {
       one.argument = source_size > 0 ? draw_offset(source_size) % source_size : 0;
       if (one.kind == Op::dedupe && size > 0)
@@ -180,7 +232,9 @@ class ProgramGenerator {
         one.argument = random_.pick({0, kFuzzTestUser});
         return;
       case Op::symlink:
-        one.length = 1 + random_.below(random_.pick({60, 300, volume_.block}));
+        // A target of nearly a block does not fit into the inode.
+        one.length = random_.one_in(2) ? volume_.block - 1 - random_.below(250)
+                                       : 1 + random_.below(random_.pick({60, volume_.block}));
         return;
       case Op::mkdir:
       case Op::rmdir:
@@ -190,7 +244,8 @@ class ProgramGenerator {
         return;
       case Op::add_entry:
       case Op::remove_entry:
-        one.offset = random_.one_in(4) ? 1000 * random_.below(4) : style_.first_entry;
+        one.offset =
+            random_.one_in(one.kind == Op::add_entry ? 2 : 4) ? 1000 * random_.below(4) : style_.first_entry;
         one.offset += random_.below(40);
         one.count = 1 + random_.below(random_.pick({4, 4, 25, 25, 25, style_.bulk_percent > 0 ? 600 : 60}));
         one.stride = one.count > 1 ? 1 + random_.below(2) : 0;
@@ -218,11 +273,13 @@ class ProgramGenerator {
     return random_.below(kind == Op::flock || kind == Op::fcntl_lock ? 3 : 2);
   }
 
-  FuzzOperation draw() {
-    FuzzOperation one{.node = node_,
-                      .kind = style_.operations.at(random_.below(std::ssize(style_.operations)))};
+  /// Returns an operation of this kind, or one that gives it something to work on.
+  FuzzOperation draw(Op kind) {
+    FuzzOperation one{.node = node_, .kind = kind};
+    const bool follows_aio = !out_.empty() && is_asynchronous(out_.back());
     if (one.has(kNamesFile))
-      one.file = random_.one_in(3) ? last_file_ : static_cast<int>(random_.below(style_.files));
+      one.file =
+          follows_aio || random_.one_in(3) ? last_file_ : static_cast<int>(random_.below(style_.files));
     if (one.has(kHasSource)) {
       const bool is_same = one.has(kRange) && random_.one_in(style_.files > 1 ? 6 : 2);
       const int64_t files = std::max<int64_t>(style_.files, 2);
@@ -239,16 +296,13 @@ class ProgramGenerator {
     else if (((needs_data && size_of(one.file) == 0) || (needs_name && !files_.exists(one.file))) &&
              !random_.one_in(6))
       one = {.node = node_, .kind = Op::write, .file = one.file};
-    else if (is_asynchronous(one) && size_of(one.file) < kSectorBytes && !random_.one_in(6))
+    else if (is_asynchronous(one) && size_of(one.file) < volume_.block && !random_.one_in(6))
       one = {.node = node_, .kind = random_.one_in(2) ? Op::write : Op::truncate, .file = one.file};
     else if (one.kind == Op::open_handle && !saved_handles_.contains({node_, one.file}) &&
              files_.exists(one.file))
       one.kind = Op::save_handle;
     if (one.has(kRange) || one.kind == Op::append || one.kind == Op::direct_append) draw_range(one);
-    if (const char* field = info_of(one.kind).fields[3]; field != nullptr && one.kind != Op::defragment)
-      one.byte = draw_byte();
-    if (one.writes_bytes() && one.length > kSectorBytes && one.count == 1)
-      one.pieces = 1 + random_.below(style_.max_pieces);
+    draw_bytes(one);
     draw_arguments(one);
     return one;
   }
@@ -263,6 +317,11 @@ class ProgramGenerator {
 
   void observe(const FuzzOperation& change) {
     FuzzOperation one{.node = other_node(), .file = change.file};
+    // The flag only shows when a node tries to change the file.
+    if (change.kind == Op::immutable && allows(Op::open_truncate) && random_.one_in(2)) {
+      one.kind = Op::open_truncate;
+      return add(one);
+    }
     if (change.has(kHasSource) && random_.one_in(3)) one.file = change.source;
     const bool changes_permissions = change.kind >= Op::chmod && change.kind <= Op::acl && allows(Op::access);
     one.kind = changes_permissions ? Op::access : random_.one_in(3) ? Op::stat : Op::check;

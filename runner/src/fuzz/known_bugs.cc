@@ -189,6 +189,12 @@ KnownFuzzBug describe_fuzz_bug(const std::string& name, const FuzzProgram& progr
                    .file_system = program.volume.file_system,
                    .symptom = fmt::format("{}", fmt::join(patterns, "|")),
                    .volume = {properties.begin(), properties.end()}};
+  // Such a program is too costly to shrink fully, so its other operations and its format say little.
+  if (program.contains(Op::kill)) {
+    out.volume.clear();
+    out.operations = {info_of(Op::kill).name};
+    return out;
+  }
   // Op lists the rarer operations last, and the rarest is the best guess for the trigger.
   std::set<std::pair<Op, std::string>, std::greater<>> kinds;
   FuzzFileSketch files(program.volume);

@@ -28,7 +28,7 @@ const std::vector<OperationGroup>& operation_groups() {
       // Timestamps
       {3, 1, {stat, truncate, direct_write, set_mtime, unlink, link, clone, clone_range}},
       // Permissions
-      {1, 3, {stat, chmod, chown, acl, default_acl, access, immutable}},
+      {1, 3, {stat, open_truncate, chmod, chown, acl, default_acl, access, immutable}},
       // Locks
       {0, 2, {close, flock, fcntl_lock}},
       // Names and file handles
@@ -53,7 +53,7 @@ const OperationGroup& draw_operation_group(FuzzRandom& random, const FuzzVolume&
 /// Most programs take one or two groups and a few other operations. The rest take any operations.
 std::set<Op> draw_operation_set(FuzzRandom& random, const FuzzVolume& volume, const FuzzMix& mix) {
   std::set<Op> out;
-  const int64_t groups = mix.has_disk_errors ? 4 : random.pick({0, 0, 1, 1, 1, 1, 1, 1, 1, 2});
+  const int64_t groups = random.pick({0, 0, 1, 1, 1, 1, 1, 1, 1, 2});
   for (int64_t i = 0; i < groups; ++i) {
     const std::vector<Op>& kinds = draw_operation_group(random, volume).kinds;
     for (const Op kind : kinds)
@@ -73,20 +73,23 @@ std::set<Op> draw_operation_set(FuzzRandom& random, const FuzzVolume& volume, co
 }
 
 void draw_crashes(FuzzRandom& random, const FuzzVolume& volume, const FuzzMix& mix, FuzzProgramStyle& style) {
-  // A power cut costs a mount, which is slow on GFS2. A kill costs a boot.
-  const Op kind = volume.nodes == 1 ? Op::power_cut : Op::kill;
+  // A power cut costs a mount, which is slow on GFS2.
   const bool has_weak_promises = volume.has("barrier=1") || volume.has("data=writeback");
-  const int64_t one_in = kind == Op::kill                         ? (volume.has("usrquota") ? 25 : 80)
-                         : volume.is_ocfs2() && has_weak_promises ? 5
-                                                                  : 24;
-  if (mix.has_disk_errors || !mix.allows(kind, volume) || !random.one_in(one_in)) return;
-  style.crash = kind;
+  if (!mix.has_kills && (volume.nodes > 1 || !mix.allows(Op::power_cut, volume) ||
+                         !random.one_in(volume.is_ocfs2() && has_weak_promises ? 5 : 24)))
+    return;
+  style.crash = mix.has_kills ? Op::kill : Op::power_cut;
   // A second recovery of the same slot finds what the first has left on the disk and in the caches.
-  style.crashes = kind == Op::kill ? 2 : random.pick({1, 2, 3});
-  style.length = random.pick({3, 6, 10});
+  style.crashes = mix.has_kills ? 2 : random.pick({1, 2, 3});
+  style.length = random.pick({1, 3, mix.has_kills ? 3 : 8});
+  style.has_initial_state = true;
 }
 
 }  // namespace
+
+bool FuzzProgramStyle::uses(Op kind) const {
+  return std::ranges::count(operations, kind) > 0;
+}
 
 bool FuzzMix::allows(Op kind, const FuzzVolume& volume) const {
   if (excluded.contains(kind)) return false;
@@ -134,7 +137,8 @@ FuzzVolume draw_fuzz_volume(FuzzRandom& random, const std::string& file_system) 
   maybe(out.features, 5, "metaecc");
   maybe(out.features, 4, "noindexed-dirs");
   maybe(out.features, 6, "noappend-dio");
-  maybe(out.features, 4, "usrquota");
+  // Most of the quota code merges the usage of several nodes.
+  maybe(out.features, out.nodes > 1 ? 2 : 5, "usrquota");
   // mkfs.ocfs2 damages the quota files of a volume without inline data.
   if (out.has("usrquota")) std::erase(out.features, "noinline-data");
   if (out.has("usrquota")) maybe(out.features, 2, "grpquota");
@@ -157,6 +161,14 @@ FuzzProgramStyle draw_program_style(FuzzRandom& random, const FuzzVolume& volume
                                    8 * cluster, 8 * cluster, random.one_in(8) ? 5 << 19 : 16 * cluster}));
   out.files = random.pick({1, 2, 2, 2, 3, 4});
   out.length = random.pick({8, 16, 24, 40});
+  out.has_initial_state = !random.one_in(3);
+  // An extent record takes 16 bytes. With large blocks, filling a leaf takes too long for so many programs.
+  const int64_t fragmented_span = 2 * cluster * (block / 16) * random.pick({2, 3});
+  out.is_fragmented = out.has_initial_state && block <= 1024 && fragmented_span <= kMaxRandomOffset &&
+                      !out.uses(Op::add_entry) && random.one_in(8);
+  if (out.is_fragmented) out.span = fragmented_span;
+  // A few operations find an initial state intact, and are quick to shrink.
+  if (out.has_initial_state && !out.is_fragmented) out.length = random.pick({4, 8, 16, 30});
   out.bulk_percent = random.pick({0, 0, 0, 0, 10});
   // Values of up to 80 bytes are stored next to their names.
   out.max_xattr_length = random.pick({20, 80, 80, 300, 5000, 65536});
@@ -165,16 +177,18 @@ FuzzProgramStyle draw_program_style(FuzzRandom& random, const FuzzVolume& volume
   out.has_few_bytes = random.one_in(4);
   out.max_pieces = out.has_few_bytes ? 1 : random.pick({1, 8, 8});
   out.has_bulk_xattrs = out.xattr_names > 8 && random.one_in(2);
-  out.has_many_entries =
-      std::ranges::count(out.operations, Op::add_entry) > 0 && cluster <= 8192 && random.one_in(3);
+  out.has_many_entries = out.uses(Op::add_entry) && cluster <= 8192 && random.one_in(3);
   if (volume.has("usrquota") && mix.allows(Op::chown, volume))
-    out.owner = random.pick({0, kFuzzTestUser, kFuzzTestUser, kFuzzTestUser + 1});
+    out.owner =
+        random.pick({mix.has_kills ? kFuzzTestUser : 0, kFuzzTestUser, kFuzzTestUser, kFuzzTestUser + 1});
   if (volume.nodes > 1) {
     out.switch_percent = random.pick({0, 10, 25, 25, 40, 40, 40, 60});
     out.observe_percent = out.switch_percent == 0 ? 0 : random.pick({0, 0, 15, 50});
   }
   out.concurrent_percent = mix.concurrency && out.switch_percent > 0 ? random.pick({0, 0, 30}) : 0;
-  if (mix.has_disk_errors) out.length = 60, out.switch_percent = 40;
+  out.has_reader = out.switch_percent > 0 && out.concurrent_percent == 0 && !mix.has_kills &&
+                   !mix.has_disk_errors && random.one_in(out.uses(Op::list) ? 2 : 6);
+  if (mix.has_disk_errors) out.length = 8, out.files = 2, out.switch_percent = 40, out.bulk_percent = 0;
   draw_crashes(random, volume, mix, out);
   return out;
 }

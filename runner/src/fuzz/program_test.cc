@@ -4,6 +4,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 #include "base/error.h"
 #include "fuzz/calls.h"
 #include "fuzz/file_contents.h"
@@ -29,6 +31,31 @@ TEST(FuzzProgram, RandomProgramsSurviveTheirTextFormAndUseEveryOperation) {
   for (const FuzzOperationInfo& info : fuzz_operations())
     EXPECT_TRUE(info.weight == 0 || used.contains(info.kind)) << info.name;
   EXPECT_TRUE(used.contains(Op::power_cut) && used.contains(Op::disturb));
+}
+
+TEST(FuzzProgram, OnlyTheMixWithKillsKillsANodeAndDoesSoTwice) {
+  for (uint64_t number = 0; number < 100; ++number)
+    for (const bool has_kills : {false, true}) {
+      FuzzRandom random(7, number);
+      std::vector<int> victims;
+      for (const FuzzOperation& one : draw_fuzz_program(random, {.nodes = 2}, {.has_kills = has_kills}))
+        if (one.kind == Op::kill) victims.push_back(one.node);
+      ASSERT_EQ(victims.size(), has_kills ? 2U : 0U);
+      EXPECT_TRUE(victims.empty() || victims[0] == victims[1]);
+    }
+}
+
+TEST(FuzzProgram, ANodeWithFailingReadsTriesMostOperations) {
+  for (uint64_t number = 0; number < 20; ++number) {
+    FuzzRandom random(7, number);
+    const std::vector<FuzzOperation> all = draw_fuzz_program(random, {.nodes = 2}, {.has_disk_errors = true});
+    const auto fault = std::ranges::find(all, Op::fail_reads, &FuzzOperation::kind);
+    ASSERT_TRUE(fault != all.end());
+    std::set<Op> tried;
+    for (auto one = fault + 1; one != all.end(); ++one)
+      if (one->node == fault->node) tried.insert(one->kind);
+    EXPECT_GT(tried.size(), 25U);
+  }
 }
 
 TEST(FuzzProgram, MistakesNameTheLineAndTheRemedy) {

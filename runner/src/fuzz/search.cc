@@ -41,15 +41,29 @@ bool has_symptom_of(const FuzzFinding& finding, const FuzzSuspect& suspect) {
   return finding.symptom == symptom || (finding.symptom.ends_with("-hangs") && symptom.ends_with("-hangs"));
 }
 
+/// Estimates the time that a candidate takes, as a number of operations.
+int64_t cost_of(const FuzzProgram& candidate, Isolation isolation) {
+  constexpr int64_t kProgramCost = 10, kVolumeCost = 70, kPowerCutCost = 30, kKillCost = 600;
+  int64_t cost = kProgramCost + (isolation == Isolation::new_volume ? kVolumeCost : 0);
+  for (const FuzzOperation& one : candidate.operations)
+    cost += one.kind == Op::kill ? kKillCost : one.kind == Op::power_cut ? kPowerCutCost : 1;
+  return cost;
+}
+
 bool has_cost_too_much(const FuzzSuspect& suspect) {
-  constexpr size_t kMaxCandidates = 200;
+  constexpr int64_t kMaxCost = 10000;
   constexpr ptrdiff_t kMaxLostLabs = 12;
   const auto has_failed = [&](const auto& outcome) {
     return std::ranges::any_of(outcome.second,
                                [&](const FuzzFinding& one) { return has_symptom_of(one, suspect); });
   };
-  return suspect.outcomes.size() >= kMaxCandidates ||
+  return suspect.cost >= kMaxCost ||
          (suspect.ends_lab && std::ranges::count_if(suspect.outcomes, has_failed) >= kMaxLostLabs);
+}
+
+/// A second node, and clusters of many pages, each make a program several times slower.
+int programs_for(const FuzzVolume& volume) {
+  return (volume.nodes == 1 ? 36 : 18) / (volume.cluster > (128 << 10) ? 3 : 1);
 }
 
 class FuzzSearch {
@@ -112,22 +126,27 @@ class FuzzSearch {
   void search_volume(int64_t number) {
     FuzzRandom random(job_.seed, static_cast<uint64_t>(number));
     const FuzzVolume volume = options_.volume ? *options_.volume : draw_fuzz_volume(random, job_.file_system);
-    const int programs = options_.programs_per_volume > 0 ? options_.programs_per_volume
-                         : volume.nodes == 1              ? 40
-                                                          : 20;
-    int left = programs;
+    int left = options_.programs_per_volume > 0 ? options_.programs_per_volume : programs_for(volume);
     do left -= fill_and_check_volume(random, volume, left, number);
     while (options_.programs_per_volume > 0 && left > 0 && runner_.is_usable() && has_time());
     // A volume cannot be checked after disk errors, so these have one of their own.
-    if (options_.mix.allows(Op::fail_reads, volume) && random.one_in(6) && runner_.is_usable() &&
-        has_time()) {
-      FuzzMix mix = options_.mix;
-      mix.has_disk_errors = true;
-      search_program(random, volume, mix);
-      const std::vector<FuzzFinding> failures = runner_.finish_volume(false);
-      triage(runner_.history(), failures);
-    }
+    if (options_.mix.allows(Op::fail_reads, volume) && random.one_in(3))
+      search_on_own_volume(random, volume, &FuzzMix::has_disk_errors);
+    // A kill costs a boot. Among other programs, it would be repeated with every candidate of their findings.
+    if (volume.nodes > 1 && options_.mix.allows(Op::kill, volume) && random.one_in(5))
+      search_on_own_volume(random, volume, &FuzzMix::has_kills);
     progress(fmt::format("volume {}", number));
+  }
+
+  void search_on_own_volume(FuzzRandom& random, const FuzzVolume& volume, bool FuzzMix::*fault) {
+    // The test for a known bug may have mounted a volume.
+    leave_volume();
+    if (!runner_.is_usable() || !has_time()) return;
+    FuzzMix mix = options_.mix;
+    mix.*fault = true;
+    search_program(random, volume, mix);
+    const std::vector<FuzzFinding> findings = runner_.finish_volume(true);
+    triage(runner_.history(), findings);
   }
 
   /// Runs up to `max_programs` programs on a new volume, and returns their number.
@@ -193,6 +212,7 @@ class FuzzSearch {
       suspect.outcomes[key] = isolation == Isolation::same_volume
                                   ? runner_.run(candidate)
                                   : runner_.run_on_new_volume(candidate, needs_fsck(suspect.finding.symptom));
+      suspect.cost += cost_of(candidate, isolation);
       note_failures(candidate, suspect.outcomes[key], suspect.finding.symptom);
       progress(
           fmt::format("shrinking {}, {} operations", suspect.finding.symptom, candidate.operations.size()));
@@ -232,6 +252,9 @@ class FuzzSearch {
   /// Returns nothing if the program does not fail again, or if its shrunk form fails only on a used volume.
   std::optional<ShrunkFinding> shrink(FuzzSuspect& suspect, const FuzzProgram& program, Isolation isolation) {
     constexpr int kMaxAttempts = 3;
+    // A time that was not updated shows only if the kernel's clock has ticked, which is the less likely the
+    // shorter the program gets.
+    const bool needs_tick = suspect.finding.symptom.ends_with("time");
     const auto failing_attempt = [&](const FuzzProgram& candidate, Isolation where, int attempts) {
       for (int attempt = 0; attempt < attempts; ++attempt)
         if (try_candidate(suspect, candidate, where, attempt)) return attempt;
@@ -242,10 +265,10 @@ class FuzzSearch {
     if (first < 0) return std::nullopt;
     is_reducing_ = true;
     const FuzzProgram smallest = shrink_fuzz_program(program, [&](const FuzzProgram& candidate) {
-      return failing_attempt(candidate, isolation, first == 0 ? 1 : kMaxAttempts) >= 0;
+      return failing_attempt(candidate, isolation, first == 0 && !needs_tick ? 1 : kMaxAttempts) >= 0;
     });
     is_reducing_ = false;
-    const int last = failing_attempt(smallest, Isolation::new_volume, kMaxAttempts);
+    const int last = failing_attempt(smallest, Isolation::new_volume, (needs_tick ? 4 : 1) * kMaxAttempts);
     if (last < 0) return std::nullopt;
     ShrunkFinding out{.program = smallest,
                       .finding = *try_candidate(suspect, smallest, Isolation::new_volume, last),

@@ -22,6 +22,7 @@ struct FuzzSuspect {
   bool ends_lab = false;  ///< each reproduction costs new nodes
   /// The symptoms of each candidate that has run, by a hash of the candidate.
   std::map<std::string, std::vector<FuzzFinding>> outcomes = {};
+  int64_t cost = 0;  ///< of those candidates, in operations
 };
 
 struct FuzzCounters {
@@ -69,7 +70,8 @@ void from_json(const nlohmann::json& in, FuzzProgram& program);
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(FuzzFinding, symptom, detail, origin)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(KnownFuzzBug, bug, file_system, symptom, detail, volume,
                                                 operations, origin)
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(FuzzSuspect, program, history, finding, ends_lab, outcomes)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(FuzzSuspect, program, history, finding, ends_lab, outcomes,
+                                                cost)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(ShrunkFinding, program, finding, symptoms, original_length,
                                    is_reproducible)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(FuzzCounters, volumes, programs, calls, search_seconds,

@@ -43,11 +43,12 @@ class BuggyTarget : public HostFuzzTarget {
   bool is_armed_ = false;
 };
 
+/// None of these operations can make a file inaccessible to an ordinary user.
 FuzzSearchOptions small_search() {
   FuzzSearchOptions out{.programs_per_volume = 6};
   out.volume = FuzzVolume{.nodes = 2, .block = 1024, .features = {"metaecc"}};
   for (const FuzzOperationInfo& info : fuzz_operations())
-    if (info.kind != Op::write && info.kind != Op::truncate && info.kind != Op::chmod &&
+    if (info.kind != Op::write && info.kind != Op::truncate && info.kind != Op::flock &&
         info.kind != Op::read)
       out.mix.excluded.insert(info.kind);
   return out;
@@ -58,29 +59,29 @@ FuzzJob small_job(std::vector<KnownFuzzBug> known = {}) {
 }
 
 TEST(FuzzSearch, ShrinksAFindingOnceAndCountsItsRepetitions) {
-  BuggyTarget target({Op::chmod});
+  BuggyTarget target({Op::flock});
   FuzzJob job = small_job();
   job.end_volume = 10;
   run_fuzz_job(target, job, small_search());
   ASSERT_THAT(job.shrunk, SizeIs(1));
   EXPECT_THAT(text_of(job.shrunk[0].program),
-              testing::MatchesRegex("volume ocfs2 nodes=1 block=4096 cluster=4096\nnode1 chmod [^\n]*\n"));
-  EXPECT_EQ(name_of(job.shrunk[0]), "wrong-link-count-chmod");
-  EXPECT_GT(job.counters.hits["wrong-link-count-chmod"], 0);
+              testing::MatchesRegex("volume ocfs2 nodes=1 block=4096 cluster=4096\nnode1 flock [^\n]*\n"));
+  EXPECT_EQ(name_of(job.shrunk[0]), "wrong-link-count-flock");
+  EXPECT_GT(job.counters.hits["wrong-link-count-flock"], 0);
 }
 
 TEST(FuzzSearch, AKnownBugDoesNotHideAnotherWithTheSameSymptom) {
   const KnownFuzzBug known{
-      .bug = "old", .file_system = "ocfs2", .symptom = "wrong-link-count", .operations = {"chmod"}};
-  BuggyTarget only_known({Op::chmod});
+      .bug = "old", .file_system = "ocfs2", .symptom = "wrong-link-count", .operations = {"flock"}};
+  BuggyTarget only_known({Op::flock});
   FuzzJob job = small_job({known});
   run_fuzz_job(only_known, job, small_search());
   EXPECT_THAT(job.shrunk, IsEmpty());
   EXPECT_GT(job.counters.hits["old"], 0);
 
-  BuggyTarget both({Op::chmod, Op::truncate});
+  BuggyTarget both({Op::flock, Op::truncate});
   const FuzzProgram program =
-      parse_fuzz_program("volume ocfs2\nnode1 chmod a mode=600\nnode1 truncate a size=5");
+      parse_fuzz_program("volume ocfs2\nnode1 flock a level=1\nnode1 truncate a size=5");
   job = small_job({known});
   job.end_volume = 0;
   job.suspects.push_back({program, program, {"wrong-link-count", ""}});
@@ -90,18 +91,18 @@ TEST(FuzzSearch, AKnownBugDoesNotHideAnotherWithTheSameSymptom) {
 }
 
 TEST(FuzzSearch, CanEndAtTheFirstFinding) {
-  BuggyTarget target({Op::chmod});
+  BuggyTarget target({Op::flock});
   FuzzJob job = small_job();
   job.end_volume = 1000;
   job.ends_at_finding = true;
   run_fuzz_job(target, job, small_search());
   EXPECT_THAT(job.shrunk, SizeIs(1));
   EXPECT_THAT(job.counters.hits, IsEmpty());
-  EXPECT_GT(job.counters.successes["chmod"], 0);
+  EXPECT_GT(job.counters.successes["flock"], 0);
 }
 
 TEST(FuzzSearch, ShrinksAHangOverManyLabs) {
-  BuggyTarget target({Op::chmod}, true);
+  BuggyTarget target({Op::flock}, true);
   FuzzJob job = small_job();
   int labs = 0;
   for (; job.shrunk.empty() && labs < 60; ++labs) {
@@ -114,19 +115,40 @@ TEST(FuzzSearch, ShrinksAHangOverManyLabs) {
   EXPECT_THAT(job.shrunk[0].program.operations, SizeIs(1));
 }
 
+TEST(FuzzSearch, TriesFewCandidatesThatKillANode) {
+  // The bug needs every operation, so that the shrinker would try to remove each.
+  constexpr int kCloses = 30;
+  HostFuzzTarget target;
+  int kills = 0, closes = 0;
+  target.tamper = [&](const FuzzOperation& call, FuzzCallResult& result) {
+    if (call.kind == Op::begin && call.argument != 0) closes = 0;
+    closes += call.kind == Op::close ? 1 : 0;
+    kills += call.kind == Op::kill ? 1 : 0;
+    if (call.kind == Op::mount && closes == kCloses) result.error = EIO;
+  };
+  FuzzProgram program;
+  program.operations.assign(kCloses, {.kind = Op::close});
+  program.operations.push_back({.kind = Op::kill});
+  FuzzJob job{.suspects = {{program, program, {"mount-fails-EIO", ""}}}};
+  run_fuzz_job(target, job, {});
+  ASSERT_THAT(job.shrunk, SizeIs(1));
+  EXPECT_TRUE(job.shrunk[0].is_reproducible);
+  EXPECT_LT(kills, 20);
+}
+
 TEST(FuzzSearch, MostProgramsAvoidAKnownHang) {
-  const auto chmod_count = [](const std::string& symptom) {
+  const auto flock_count = [](const std::string& symptom) {
     HostFuzzTarget target;
     FuzzJob job =
-        small_job({{.bug = "old", .file_system = "ocfs2", .symptom = symptom, .operations = {"chmod"}}});
+        small_job({{.bug = "old", .file_system = "ocfs2", .symptom = symptom, .operations = {"flock"}}});
     job.end_volume = 8;
     run_fuzz_job(target, job, small_search());
     EXPECT_EQ(job.counters.steered_programs > 0, symptom == ".*-hangs");
     EXPECT_EQ(job.counters.avoided["old"], job.counters.steered_programs);
     EXPECT_EQ(job.counters.unchecked_volumes, 0);
-    return job.counters.successes["chmod"];
+    return job.counters.successes["flock"];
   };
-  EXPECT_LT(2 * chmod_count(".*-hangs"), chmod_count("lost-data"));
+  EXPECT_LT(2 * flock_count(".*-hangs"), flock_count("lost-data"));
 }
 
 TEST(FuzzSearch, TheFreeSpaceDoesNotChangeAFixedSetOfPrograms) {
@@ -145,12 +167,12 @@ TEST(FuzzSearch, TheFreeSpaceDoesNotChangeAFixedSetOfPrograms) {
 TEST(FuzzSearch, CanAvoidAKnownHangInEveryProgram) {
   HostFuzzTarget target;
   FuzzJob job =
-      small_job({{.bug = "old", .file_system = "ocfs2", .symptom = ".*-hangs", .operations = {"chmod"}}});
+      small_job({{.bug = "old", .file_system = "ocfs2", .symptom = ".*-hangs", .operations = {"flock"}}});
   job.end_volume = 8;
   FuzzSearchOptions options = small_search();
   options.always_avoids_known_crashes = true;
   run_fuzz_job(target, job, options);
-  EXPECT_EQ(job.counters.successes["chmod"], 0);
+  EXPECT_EQ(job.counters.successes["flock"], 0);
 }
 
 TEST(FuzzSearch, CountsTheVolumesThatAKnownErrorLeavesUnchecked) {
@@ -167,8 +189,8 @@ TEST(FuzzSearch, CountsTheVolumesThatAKnownErrorLeavesUnchecked) {
 }
 
 TEST(FuzzSearch, AHangOfACandidateIsAFindingToo) {
-  BuggyTarget target({Op::chmod}, true);
-  const FuzzProgram program = parse_fuzz_program("volume ocfs2\nnode1 chmod a mode=600");
+  BuggyTarget target({Op::flock}, true);
+  const FuzzProgram program = parse_fuzz_program("volume ocfs2\nnode1 flock a level=1");
   FuzzJob job{.suspects = {{program, program, {"lost-data", ""}}}};
   run_fuzz_job(target, job, {});
   ASSERT_THAT(job.suspects, SizeIs(2));
@@ -267,6 +289,17 @@ TEST(ShrunkFindings, OneCauseThatMakesSeveralCallsFailIsOneBug) {
   EXPECT_TRUE(is_duplicate_of(first, finding("node1 immutable a\nnode1 unlink a", "unlink-fails-EPERM")));
   EXPECT_FALSE(is_duplicate_of(first, finding("node1 immutable a\nnode1 unlink a", "unlink-fails-EIO")));
   EXPECT_FALSE(is_duplicate_of(first, finding("node1 chmod a\nnode1 unlink a", "unlink-fails-EPERM")));
+}
+
+TEST(ShrunkFindings, TheOtherOperationsOfAProgramWithAKillDoNotMakeAnotherBug) {
+  const auto finding = [](const std::string& program, const std::string& symptom) {
+    return ShrunkFinding{
+        parse_fuzz_program("volume ocfs2 nodes=2 " + program), {symptom, ""}, {symptom}, 9, true};
+  };
+  const ShrunkFinding first = finding("block=512\nnode1 append a length=1\nnode1 kill", "wrong-quota");
+  EXPECT_TRUE(is_duplicate_of(first, finding("cluster=8192\nnode1 acl a\nnode1 kill", "wrong-quota")));
+  EXPECT_FALSE(is_duplicate_of(first, finding("\nnode1 acl a\nnode1 kill", "lost-data")));
+  EXPECT_FALSE(is_duplicate_of(first, finding("\nnode1 acl a", "wrong-quota")));
 }
 
 TEST(ShrunkFindings, OneCorruptionThatTripsSeveralChecksIsOneBug) {

@@ -17,6 +17,7 @@ class ProgramShrinker {
   /// Each candidate costs a run on nodes, so the steps that remove most come first.
   FuzzProgram shrink() {
     remove_parts();
+    remove_where([](const FuzzOperation& one) { return one.kind == Op::kill; });
     use_one_node();
     remove_where([](const FuzzOperation& one) {
       return one.has(kReads) || (one.kind >= Op::stat && one.kind <= Op::remount);
