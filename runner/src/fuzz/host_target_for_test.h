@@ -70,7 +70,7 @@ class HostFuzzTarget : public FuzzTarget {
       const bool is_skipped = one.kind == Op::syncfs || one.kind == Op::drop_caches || one.kind == Op::fill ||
                               (one.kind >= Op::fail_reads && one.kind <= Op::kill) || one.kind == Op::mount ||
                               one.kind == Op::umount;
-      results.push_back(is_skipped ? FuzzCallResult() : exchange(call));
+      results.push_back(is_skipped ? FuzzCallResult() : exchange_with_owner_access(call));
       // The following calls would run in the root directory.
       if (one.kind == Op::begin && results.back().error != 0)
         fail(ErrorKind::infra, "cannot create a directory in {}", root_.path().native());
@@ -117,6 +117,21 @@ class HostFuzzTarget : public FuzzTarget {
     pid_t pid = -1;
     UniqueFd socket;
   };
+
+  /// The model assumes that the owner may always open a file, which holds only for root. So the owner keeps
+  /// read and write permission, and two execute bits, which no program sets, record what was taken away.
+  FuzzCallResult exchange_with_owner_access(FuzzCall call) {
+    if (::geteuid() == 0) return exchange(call);
+    const Op kind = call.operation.kind;
+    if (int64_t& mode = call.operation.argument; kind == Op::chmod)
+      mode |= 0600 | ((mode & 0400) == 0 ? 0100 : 0) | ((mode & 0200) == 0 ? 0010 : 0);
+    FuzzCallResult result = exchange(call);
+    if ((kind == Op::stat || kind == Op::check) && result.error == 0) {
+      int64_t& mode = result.values.at(2);
+      mode &= ~(((mode & 0100) != 0 ? 0500 : 0) | ((mode & 0010) != 0 ? 0210 : 0));
+    }
+    return result;
+  }
 
   FuzzCallResult exchange(const FuzzCall& call) {
     const int socket = children_.at(static_cast<size_t>(call.operation.node - 1)).socket.get();

@@ -3,7 +3,6 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
-#include <unistd.h>
 
 #include <cstdlib>
 
@@ -28,10 +27,7 @@ TEST(FuzzModel, AgreesWithTheFileSystemOfTheHost) {
     FuzzVolume volume = draw_fuzz_volume(random, number % 4 == 3 ? "gfs2" : "ocfs2");
     volume.cluster = std::min<int64_t>(volume.cluster, 16384);
     for (int i = 0; i < 10; ++i) {
-      FuzzProgram program{volume, draw_fuzz_program(random, volume, mix)};
-      // The model assumes that the owner may always open a file, which holds only for root.
-      for (FuzzOperation& one : program.operations)
-        if (one.kind == Op::chmod && ::geteuid() != 0) one.argument |= 0600;
+      const FuzzProgram program{volume, draw_fuzz_program(random, volume, mix)};
       for (const FuzzFinding& finding : runner.run(program))
         FAIL() << finding.text() << "\n" << text_of(program) << runner.last_trace();
     }
