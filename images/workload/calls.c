@@ -20,7 +20,9 @@
 /* A call may exceed CALL_MAX_VALUES by its fixed fields. */
 #define VALUE_CAPACITY (CALL_MAX_VALUES + 64)
 
-const char* const call_file_names[CALL_FILE_COUNT] = {"a", "b", "s/c", "s/d"};
+/* The last name, which programs call s/d, is too long to be stored inside a dentry. */
+const char* const call_file_names[CALL_FILE_COUNT] = {"a", "b", "s/c",
+                                                      "s/d_______________________________________________"};
 struct open_file call_files[CALL_FILE_COUNT] = {{.fd = -1}, {.fd = -1}, {.fd = -1}, {.fd = -1}};
 const char* call_mount_point;
 unsigned char* call_buffer;

@@ -146,6 +146,40 @@ static int64_t list_entries(const struct call* call) {
   return 0;
 }
 
+/* Adds 1 to the count of each file that a listing of `dir` has. `dir` is empty or ends with a slash. */
+static int64_t count_listed_files(const char* dir, int64_t counts[CALL_FILE_COUNT]) {
+  const size_t prefix = strlen(dir);
+  const int fd = open(prefix == 0 ? "." : dir, O_RDONLY | O_DIRECTORY);
+  if (fd < 0) {
+    return errno == ENOENT ? 0 : -1;
+  }
+  ssize_t size;
+  while ((size = getdents64(fd, call_buffer, 4096)) > 0) {
+    for (ssize_t at = 0; at < size;) {
+      const struct dirent64* entry = (const struct dirent64*)(call_buffer + at);
+      at += entry->d_reclen;
+      for (int file = 0; file < CALL_FILE_COUNT; file++) {
+        const char* path = call_file_names[file];
+        counts[file] += strncmp(path, dir, prefix) == 0 && strcmp(path + prefix, entry->d_name) == 0;
+      }
+    }
+  }
+  return close_and_return(fd, size);
+}
+
+/* Reports how often the name of each file is listed in its directory. */
+static int64_t list_files(const struct call* call) {
+  (void)call;
+  int64_t counts[CALL_FILE_COUNT] = {0};
+  if (count_listed_files("", counts) < 0 || count_listed_files("s/", counts) < 0) {
+    return -1;
+  }
+  for (int file = 0; file < CALL_FILE_COUNT; file++) {
+    add_value(counts[file]);
+  }
+  return 0;
+}
+
 const struct call_row name_calls[] = {{"link", link_file},
                                       {"rename", rename_file},
                                       {"unlink", unlink_file},
@@ -160,4 +194,5 @@ const struct call_row name_calls[] = {{"link", link_file},
                                       {"add-entry", add_entry},
                                       {"remove-entry", remove_entry},
                                       {"list", list_entries},
+                                      {"list-files", list_files},
                                       {NULL, NULL}};

@@ -75,18 +75,18 @@ class Expander {
     if (crashes()) emit({.kind = Op::syncfs});
     for (int node = 2; node <= nodes_; ++node)
       emit({.node = node, .kind = Op::begin, .offset = directory_, .argument = forget_handles});
-    for (auto one = operations_.begin(); one != operations_.end(); ++one) {
-      if (one->concurrent && one + 1 != operations_.end() && add_concurrently(one[0], one[1]))
-        ++one;
-      else
-        add(*one);
+    for (std::span<const FuzzOperation> rest = operations_; !rest.empty();) {
+      const std::span<const FuzzOperation> group = first_group(rest);
+      group.size() > 1 ? add_concurrently(group) : add(group.front());
+      rest = rest.subspan(group.size());
     }
     settle();
     check_everything(last_node_);
     if (nodes_ == 1) for_each_file(1, Op::evict);
     check_everything(last_node_ % nodes_ + 1);
     // fsck reports preallocated space past EOF as damage, and a full volume is of no use to the next program.
-    const bool removes = uses(Op::remove_all) || uses(Op::preallocate) || uses(Op::fill);
+    const bool removes =
+        !uses(Op::keep_all) && (uses(Op::remove_all) || uses(Op::preallocate) || uses(Op::fill));
     for (int node = nodes_; node >= 1; --node)
       emit({.node = node, .kind = Op::end, .argument = node > 1 ? 0 : removes ? 2 : 1});
     return std::move(calls_);
@@ -107,6 +107,7 @@ class Expander {
   bool commute(const FuzzOperation& a, const FuzzOperation& b) const {
     // If two nodes add or remove the same entry, exactly one must succeed. The model accepts either.
     if (changes_entry(a.kind) && changes_entry(b.kind)) return a.kind == b.kind || a.offset != b.offset;
+    if (a.only_inspects() && b.only_inspects()) return true;
     if (!a.has(kUsesDescriptor) || !b.has(kUsesDescriptor)) return false;
     // A sync promises nothing about a write that has not completed.
     if (crashes() && (a.kind == Op::fsync || b.kind == Op::fsync)) return false;
@@ -146,23 +147,38 @@ class Expander {
     }
   }
 
-  bool add_concurrently(const FuzzOperation& a, const FuzzOperation& b) {
+  bool may_overlap(const FuzzOperation& a, const FuzzOperation& b) const {
     constexpr int64_t kMaxPairs = 10000;
-    if (a.node == b.node || is_aio(a.kind) || is_aio(b.kind) || a.count * b.count > kMaxPairs) return false;
+    if (is_aio(a.kind) || is_aio(b.kind) || a.count * b.count > kMaxPairs) return false;
     const std::vector<FuzzOperation> firsts = unroll(a), seconds = unroll(b);
     for (const FuzzOperation& first : firsts)
       for (const FuzzOperation& second : seconds)
         if (!commute(first, second)) return false;
-    wait_for_aio();
-    open_files(a, ++groups_);
-    open_files(b, groups_++);
-    for (const std::vector<FuzzOperation>* calls : {&firsts, &seconds})
-      for (const FuzzOperation& call : *calls) emit(call, groups_);
     return true;
   }
 
+  /// Returns the first operations if they run at the same time on several nodes, and otherwise only one.
+  std::span<const FuzzOperation> first_group(std::span<const FuzzOperation> all) const {
+    size_t size = 1;
+    const auto overlaps_next = [&](const FuzzOperation& one) { return may_overlap(one, all[size]); };
+    while (size < all.size() && all[size - 1].concurrent &&
+           std::ranges::all_of(all.first(size), overlaps_next))
+      ++size;
+    const auto is_elsewhere = [&](const FuzzOperation& one) { return one.node != all.front().node; };
+    return all.first(std::ranges::any_of(all.first(size), is_elsewhere) ? size : 1);
+  }
+
+  void add_concurrently(std::span<const FuzzOperation> group) {
+    wait_for_aio();
+    ++groups_;
+    for (const FuzzOperation& one : group) open_files(one, groups_);
+    ++groups_;
+    for (const FuzzOperation& one : group)
+      for (const FuzzOperation& call : unroll(one)) emit(call, groups_);
+  }
+
   void add(const FuzzOperation& operation) {
-    if (operation.kind == Op::remove_all) return;
+    if (operation.kind == Op::remove_all || operation.kind == Op::keep_all) return;
     if (operation.kind == Op::remount) return add_remount(operation);
     if (operation.kind == Op::power_cut || operation.kind == Op::kill) return add_crash(operation);
     if (operation.kind == Op::disturb) {
@@ -224,6 +240,7 @@ class Expander {
     for_each_file(node, Op::check);
     for (int file = 0; file < kFuzzFiles && uses(Op::unlink, Op::rename); ++file)
       if (open_.contains({node, file})) emit({.node = node, .kind = Op::check, .file = file, .argument = 1});
+    if (uses(Op::unlink, Op::tmpfile) || uses(Op::reflink)) emit({.node = node, .kind = Op::list_files});
     // The first call finishes a listing that the program has left open.
     for (int64_t mode = uses(Op::list) ? 1 : 2; mode <= 2 && uses(Op::add_entry, Op::list); ++mode)
       emit({.node = node, .kind = Op::list, .length = kPageBytes, .argument = mode});

@@ -129,6 +129,9 @@ class ProgramGenerator {
     if (info_of(one.kind).fields[3] != nullptr && one.kind != Op::defragment) one.byte = draw_byte();
     if (one.writes_bytes() && one.length > kSectorBytes && one.count == 1)
       one.pieces = 1 + random_.below(style_.max_pieces);
+    // Only some writes get a piece for each block, because every piece costs time in each later read.
+    if (one.pieces > 1 && one.pieces == style_.max_pieces)
+      one.pieces = std::clamp<int64_t>(pieces_per_unit(one.length, volume_.block), one.pieces, 256);
   }
 
   /// Prefers offsets near EOF and at or next to the boundaries of sectors, blocks, pages and clusters.

@@ -81,6 +81,7 @@ class HostFuzzTarget : public FuzzTarget {
   }
   std::vector<FuzzFinding> finish_volume(bool) override { return {}; }
   bool is_usable() const override { return true; }
+  bool is_stand_in() const override { return true; }
 
   /// Returns whether the host's file system is expected to agree with the model in every detail. Others count
   /// the links of directories differently, for example, or have no direct I/O.
@@ -92,9 +93,9 @@ class HostFuzzTarget : public FuzzTarget {
   /// Returns the operations that the host does not have or does not permit.
   std::set<Op> unavailable_operations() {
     std::set<Op> out{Op::reflink, Op::defragment, Op::move_extents, Op::journal_data};
-    const std::set<Op> basic{Op::write,   Op::read,     Op::stat,      Op::check, Op::close,  Op::fsync,
-                             Op::remount, Op::truncate, Op::append,    Op::chmod, Op::unlink, Op::link,
-                             Op::rename,  Op::flock,    Op::power_cut, Op::kill};
+    const std::set<Op> basic{Op::write,   Op::read,     Op::stat,      Op::check, Op::close,     Op::fsync,
+                             Op::remount, Op::truncate, Op::append,    Op::chmod, Op::unlink,    Op::link,
+                             Op::rename,  Op::flock,    Op::power_cut, Op::kill,  Op::list_files};
     FuzzRunner runner(*this);
     const auto is_permitted = [&](const std::string& operations) {
       return runner.run(parse_fuzz_program("volume ocfs2\nnode1 truncate a size=1\n" + operations)).empty();
@@ -150,7 +151,7 @@ class HostFuzzTarget : public FuzzTarget {
   }
 
   TemporaryDir root_{fs::temp_directory_path()};
-  std::array<Child, 2> children_;
+  std::array<Child, 3> children_;
 };
 
 }  // namespace o2lab

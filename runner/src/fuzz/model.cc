@@ -37,8 +37,8 @@ FuzzFinding failed_call_finding(const FuzzOperation& call, int error) {
 }
 
 std::vector<FuzzFinding> judge_trace(std::span<const FuzzCall> calls, std::span<const FuzzCallResult> results,
-                                     const FuzzVolume& volume) {
-  FuzzModel model(volume, may_have_run_out_of_space(calls, results));
+                                     const FuzzVolume& volume, bool is_stand_in) {
+  FuzzModel model(volume, may_have_run_out_of_space(calls, results), is_stand_in);
   std::vector<size_t> order(results.size());
   std::iota(order.begin(), order.end(), 0);
   // Of concurrent calls that compete for a name, the one that succeeded came first.
@@ -61,8 +61,10 @@ std::vector<FuzzFinding> judge_trace(std::span<const FuzzCall> calls, std::span<
   return model.findings();
 }
 
-FuzzModel::FuzzModel(const FuzzVolume& volume, bool may_be_full)
-    : unordered_unit_(volume.has("data=writeback") ? volume.cluster : 0),
+FuzzModel::FuzzModel(const FuzzVolume& volume, bool may_be_full, bool is_stand_in)
+    : volume_(volume),
+      has_ocfs2_guarantees_(volume.is_ocfs2() && !is_stand_in),
+      unordered_unit_(volume.has("data=writeback") ? volume.cluster : 0),
       direct_writes_set_times_(volume.is_ocfs2()),
       must_support_fallocate_(volume.is_ocfs2() && !volume.has("nounwritten") && !volume.has("nosparse")),
       may_be_full_(may_be_full) {
@@ -74,6 +76,7 @@ void FuzzModel::apply(const FuzzCall& call, const FuzzCallResult& result) {
   result_ = &result;
   is_concurrent_ = call.group != 0;
   const Op kind = call_.kind;
+  if (kind == Op::aio_wait || kind == Op::uring_write || kind == Op::uring_read) has_used_async_io_ = true;
   if (call_.has(op_trait::kUsesDescriptor)) {
     const InodePtr inode = node().descriptors.at(call_.file).inode;
     const InodePtr source =
@@ -84,6 +87,8 @@ void FuzzModel::apply(const FuzzCall& call, const FuzzCallResult& result) {
     check_after_crash();
   } else if (kind == Op::stat || kind == Op::check || kind == Op::open_handle) {
     apply_inspection();
+  } else if (kind == Op::list_files) {
+    check_listed_files();
   } else if (call_.has(op_trait::kNamesFile)) {
     apply_named_file_call();
   } else if ((kind >= Op::symlink && kind <= Op::list) || kind == Op::check_dirs) {
@@ -190,9 +195,11 @@ void FuzzModel::apply_inspection() {
   }
   if (by_handle && inode->links == 0) {
     // The handle of a deleted file must not open the file that reuses its inode.
-    if (succeeded(0, {ESTALE, ENOENT}) && ObservedFile(result_->values).links != 0) succeeded(ESTALE);
+    if (must_be_freed(*inode) || (succeeded(0, {ESTALE, ENOENT}) && ObservedFile(result_->values).links != 0))
+      succeeded(ESTALE);
     return;
   }
+  if (inode->links == 0) inode->nodes_aware_of_deletion.insert(call_.node);
   if (succeeded(0)) report(inode->file_mismatch(ObservedFile(result_->values), call_.offset), *inode);
 }
 

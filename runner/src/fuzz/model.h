@@ -13,9 +13,9 @@
 namespace o2lab {
 
 /// Returns the findings in the results of expand_program()'s calls, at most one for each symptom_family().
-/// `results` may be shorter than `calls`.
+/// `results` may be shorter than `calls`. See FuzzTarget::is_stand_in().
 std::vector<FuzzFinding> judge_trace(std::span<const FuzzCall> calls, std::span<const FuzzCallResult> results,
-                                     const FuzzVolume& volume);
+                                     const FuzzVolume& volume, bool is_stand_in);
 
 /// Returns the finding for a call that failed with `error` although it had to succeed.
 FuzzFinding failed_call_finding(const FuzzOperation& call, int error);
@@ -24,7 +24,7 @@ FuzzFinding failed_call_finding(const FuzzOperation& call, int error);
 class FuzzModel {
  public:
   /// With `may_be_full`, any call may fail with ENOSPC.
-  FuzzModel(const FuzzVolume& volume, bool may_be_full);
+  FuzzModel(const FuzzVolume& volume, bool may_be_full, bool is_stand_in);
 
   void apply(const FuzzCall& call, const FuzzCallResult& result);
   const std::vector<FuzzFinding>& findings() const { return findings_; }
@@ -72,15 +72,26 @@ class FuzzModel {
   void check_data_ranges(const ModelInode& inode);
   void sync_creation(const ModelInode& inode);
 
+  // model_guarantees.cc
+  bool must_share_extents() const;
+  bool is_valid_clone(const ModelInode& inode, const ModelInode& source) const;
+  bool must_defragment(const ModelInode& inode) const;
+  bool must_set_xattr(const ModelInode& inode) const;
+  bool must_be_freed(const ModelInode& inode) const;
+
   // model_names.cc
   void set_name(int file, const InodePtr& inode);
   void apply_named_file_call();
   void apply_link_call();
   void apply_directory_call();
   void apply_entry_call();
+  void check_listed_files();
+  void remove_link(ModelInode& inode);
   bool has_dir(const std::string& dir) const { return dir.empty() || dirs_.contains(dir); }
   int64_t subdir_count(const std::string& dir) const;
 
+  const FuzzVolume volume_;
+  const bool has_ocfs2_guarantees_;
   const int64_t unordered_unit_;  ///< see ModelInode::crash_mismatch()
   const bool direct_writes_set_times_;
   const bool must_support_fallocate_;
@@ -97,6 +108,7 @@ class FuzzModel {
   int64_t default_acl_ = 0;
   bool has_immutable_files_ = false;
   bool has_written_directly_past_eof_ = false;
+  bool has_used_async_io_ = false;  ///< a completed request may still hold a reference to its file
   std::set<std::string> dirs_{"s"};
   std::set<int64_t> entries_;
   std::optional<ByteRun> symlink_;

@@ -87,7 +87,8 @@ void FuzzModel::apply_open_file_call(ModelInode& inode, ModelInode& source) {
     case Op::defragment:
     case Op::move_extents:
       // ENOSPC means that no free extent is large enough, or near enough to the goal.
-      succeeded(0, {EINVAL, ENOSPC, immutable, inode.links == 0 ? ENOENT : 0});
+      must_defragment(inode) ? succeeded(0, {immutable})
+                             : succeeded(0, {EINVAL, ENOSPC, immutable, inode.links == 0 ? ENOENT : 0});
       return touch(inode, none, may);
     case Op::flock:
     case Op::fcntl_lock:
@@ -137,7 +138,11 @@ void FuzzModel::apply_write(ModelInode& inode) {
 void FuzzModel::apply_copy(ModelInode& inode, ModelInode& source) {
   using enum TimeChange;
   touch(source, none, may);  // OCFS2 marks the source as shared
-  if (!succeeded(0, {EINVAL, EOPNOTSUPP, error_if_immutable(inode)})) return;
+  const bool is_valid = is_valid_clone(inode, source);
+  // OCFS2 cannot merge two refcount trees.
+  const bool may_refuse = !is_valid || (inode.may_have_refcount_tree && source.may_have_refcount_tree);
+  inode.may_have_refcount_tree = source.may_have_refcount_tree = true;
+  if (!succeeded(0, {is_valid ? 0 : EINVAL, may_refuse ? EOPNOTSUPP : 0, error_if_immutable(inode)})) return;
   const int64_t from = call_.argument;
   const int64_t length = call_.kind == Op::clone        ? source.size()
                          : call_.kind == Op::copy_range ? result_->values.at(0)
@@ -173,7 +178,8 @@ void FuzzModel::apply_attribute_call(ModelInode& inode) {
   switch (call_.kind) {
     case Op::set_xattr:
       // File systems limit the size of a value, and of all xattrs of a file.
-      if (!succeeded(immutable, {ENOSPC, E2BIG, ERANGE})) return inode.forget_xattr(call_.offset);
+      if (!(must_set_xattr(inode) ? succeeded(immutable) : succeeded(immutable, {ENOSPC, E2BIG, ERANGE})))
+        return inode.forget_xattr(call_.offset);
       // ext4 does nothing if the value is the same.
       return touch(inode, none,
                    must_if(inode.set_xattr(call_.node, call_.offset,

@@ -123,7 +123,7 @@ ObservedFile::ObservedFile(const std::vector<int64_t>& values)
 }
 
 ModelInode::ModelInode(const ObservedFile& file)
-    : links(file.links), permissions_(file.permissions), xattrs_(file.xattrs) {
+    : links(file.links), may_have_refcount_tree(true), permissions_(file.permissions), xattrs_(file.xattrs) {
   for (const ByteRun& run : file.data.runs) data_.write(run);
   data_is_known = data_.size() == file.size;
   may_have_stale_data = stale_data_in(file.data.runs).has_value();
@@ -136,6 +136,7 @@ ModelInode ModelInode::reflinked() const {
   out.links = 1;
   out.mtime = out.ctime = {};
   out.creator = 0;
+  out.number_.reset();
   out.was_ever_locked = false;
   return out;
 }
@@ -233,6 +234,8 @@ std::optional<FuzzFinding> ModelInode::file_mismatch(const ObservedFile& seen, i
   }
   if (seen.links != links) return wrong_value("wrong-link-count", "the link count", seen.links, links);
   if (Mismatch found = permissions_mismatch(seen, permissions_)) return found;
+  if (!number_) number_ = seen.inode;
+  if (seen.inode != *number_) return wrong_value("wrong-inode", "the inode number", seen.inode, *number_);
   if (!times_are_known || !data_is_known) return std::nullopt;
   const Mismatch of_mtime = time_mismatch("mtime", seen.mtime, mtime);
   const Mismatch of_ctime = time_mismatch("ctime", seen.ctime, ctime);

@@ -66,6 +66,7 @@ class ModelInode {
   const ModelPermissions& permissions() const { return permissions_; }
   /// Returns nothing if a failed call has left the xattr in an unknown state.
   std::optional<bool> has_xattr(int64_t index) const;
+  size_t max_xattr_count() const { return xattrs_.size() + unknown_xattrs_.size(); }
 
   // `node` makes the change, and only a sync on that node makes it durable.
   void write(int node, const ByteRun& run);
@@ -82,7 +83,8 @@ class ModelInode {
 
   /// `length` is the number of bytes that the call must have returned.
   std::optional<FuzzFinding> read_mismatch(const ObservedData& seen, int64_t length) const;
-  /// `read_limit` is the number of bytes at which "check" stops reading. Remembers the timestamps.
+  /// `read_limit` is the number of bytes at which "check" stops reading. Remembers the timestamps and the
+  /// inode number.
   std::optional<FuzzFinding> file_mismatch(const ObservedFile& seen, int64_t read_limit);
   /// With data=writeback, `unordered_unit` is the size of an allocation, and a unit with an unsynced change
   /// may contain anything. It is 0 otherwise.
@@ -98,12 +100,16 @@ class ModelInode {
   /// The node that created the file with open(). Its fsync makes the name durable too.
   int creator = 0;
   bool was_ever_locked = false;
+  bool may_have_refcount_tree = false;
+  /// The nodes that have removed the last link, or have read the link count since.
+  std::set<int> nodes_aware_of_deletion;
 
  private:
   /// Returns the parts of `runs` that are not in an unsynced gap, nor in a unit with an unsynced write or
   /// change of size.
   std::vector<ByteRun> runs_in_synced_units(const std::vector<ByteRun>& runs, int64_t unit) const;
 
+  std::optional<int64_t> number_;  ///< the inode number, once a call has reported it
   FileContents data_;
   ModelPermissions permissions_;
   ModelXattrs xattrs_;

@@ -33,6 +33,23 @@ void FuzzModel::set_name(int file, const InodePtr& inode) {
   name_writers_.insert(call_.node);
 }
 
+void FuzzModel::remove_link(ModelInode& inode) {
+  if (--inode.links == 0) inode.nodes_aware_of_deletion.insert(call_.node);
+  touch(inode, TimeChange::none, inode.links > 0 ? TimeChange::must : TimeChange::may);
+}
+
+void FuzzModel::check_listed_files() {
+  // After an earlier finding, the model's names may be wrong.
+  if (!succeeded(0) || !findings_.empty()) return;
+  for (size_t file = 0; file < names_.size(); ++file)
+    if (const int64_t count = result_->values.at(file), expected = names_[file] ? 1 : 0; count != expected)
+      report({expected == 0 ? "listing-has-unknown-entry"
+              : count == 0  ? "listing-misses-entry"
+                            : "listing-repeats-entry",
+              fmt::format("{}: {} is listed {} times, expected {}", text_of(call_), kFuzzFileNames.at(file),
+                          count, expected)});
+}
+
 void FuzzModel::apply_named_file_call() {
   using enum TimeChange;
   const InodePtr inode = names_.at(call_.file);
@@ -88,7 +105,7 @@ void FuzzModel::apply_named_file_call() {
     case Op::unlink:
       if (!succeeded(immutable)) return;
       set_name(call_.file, nullptr);
-      return touch(*inode, none, --inode->links > 0 ? must : may);
+      return remove_link(*inode);
     case Op::save_handle:
       if (succeeded(0)) node().saved_handles.at(call_.file) = inode;
       return;
@@ -109,8 +126,9 @@ void FuzzModel::apply_link_call() {
   const bool must_fail = call_.kind == Op::rename
                              ? !source || (source != target && (is_immutable(source) || is_immutable(target)))
                              : !source || target || is_immutable(source);
-  if (!succeeded(must_fail ? kAnyError : 0, {call_.kind == Op::reflink ? EOPNOTSUPP : 0}) || must_fail)
-    return;
+  if (call_.kind == Op::reflink && source) source->may_have_refcount_tree = true;
+  const bool may_refuse = call_.kind == Op::reflink && !must_share_extents();
+  if (!succeeded(must_fail ? kAnyError : 0, {may_refuse ? EOPNOTSUPP : 0}) || must_fail) return;
   if (call_.kind == Op::rename && source == target) return;
   touch(*source, none, call_.kind == Op::link ? must : may);
   if (call_.kind == Op::reflink)
@@ -122,7 +140,7 @@ void FuzzModel::apply_link_call() {
     return;
   }
   set_name(call_.source, nullptr);
-  if (target) touch(*target, none, --target->links > 0 ? must : may);
+  if (target) remove_link(*target);
 }
 
 int64_t FuzzModel::subdir_count(const std::string& dir) const {

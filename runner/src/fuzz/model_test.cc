@@ -125,6 +125,15 @@ TEST(FuzzModel, CatchesWrongNamesAndLocks) {
               ElementsAre("wrong-symlink"));
 }
 
+TEST(FuzzModel, EachNameIsListedOnceAndLeadsToItsInode) {
+  const std::string program = "node1 truncate a size=1\nnode1 link s/d source=a\nnode2 stat s/d";
+  EXPECT_THAT(symptoms_of(program, Op::list_files, set_value(3, 0)), ElementsAre("listing-misses-entry"));
+  EXPECT_THAT(symptoms_of(program, Op::list_files, set_value(0, 2)), ElementsAre("listing-repeats-entry"));
+  EXPECT_THAT(symptoms_of(program, Op::list_files, set_value(1, 1)),
+              ElementsAre("listing-has-unknown-entry"));
+  EXPECT_THAT(symptoms_of(program, Op::stat, set_value(7, 1)), ElementsAre("wrong-inode"));
+}
+
 TEST(FuzzModel, OnlyOneOfTwoCompetingCallsMaySucceed) {
   for (const char* operations : {"node1 add-entry index=1 &\nnode2 add-entry index=1",
                                  "node1 flock a level=1\nnode2 flock a level=2"}) {

@@ -36,6 +36,7 @@ constexpr FuzzOperationInfo kFuzzOperations[] = {
     {Op::read, "read", 4, kRangeRead, kRangeFields},
     {Op::stat, "stat", 3, kNamesFile, only_argument("by-descriptor")},
     {Op::check, "check", 2, kNamesFile, only_argument("by-descriptor")},
+    {Op::list_files, "list-files", 0, 0},
     {Op::close, "close", 2, kNamesFile},
     {Op::evict, "evict", 2, kNamesFile},
     {Op::fsync, "fsync", 2, kAttribute, only_argument("data-only")},
@@ -100,6 +101,7 @@ constexpr FuzzOperationInfo kFuzzOperations[] = {
     {Op::power_cut, "power-cut", 0, kWholeLab, only_argument("lose-percent")},
     {Op::kill, "kill", 0, 0},
     {Op::remove_all, "remove-all", 0, kWholeLab},
+    {Op::keep_all, "keep-all", 0, kWholeLab},
     {Op::next_program, "next-program", 0, kWholeLab},
     {Op::open, "open", 0, kInternal | kNamesFile},
     {Op::aio_wait, "aio-wait", 0, kInternal},
@@ -235,7 +237,8 @@ std::string operation_error(const FuzzOperation& operation) {
   if (operation.node < 1 || operation.node > kMaxFuzzNodes)
     return fmt::format("the node must be node1 to node{}", kMaxFuzzNodes);
   if (operation.count < 1 || operation.count > 4000) return "count must be 1 to 4000";
-  if (operation.pieces < 1 || operation.pieces > 64) return "pieces must be 1 to 64";
+  if (operation.pieces < 1 || operation.pieces > kMaxWritePieces)
+    return fmt::format("pieces must be 1 to {}", kMaxWritePieces);
   if (operation.count > 1 && (operation.stride == 0 || !(operation.has(kRange) || is_indexed)))
     return "count needs a stride, and an operation with a range or an index";
   const bool is_splice = kind == Op::splice_write || kind == Op::splice_read;

@@ -13,7 +13,7 @@ namespace o2lab {
 /// In the order of the table in operation.cc. Within a group, the simpler operations come first.
 enum class Op {
   // clang-format off
-  write, read, stat, check, close, evict, fsync, syncfs, drop_caches, remount,
+  write, read, stat, check, list_files, close, evict, fsync, syncfs, drop_caches, remount,
   truncate, open_truncate, append, uring_write, splice_write, mmap_write,
   direct_write, direct_append, aio_write, held_write,
   uring_read, splice_read, mmap_read, direct_read, seek_data, fiemap,
@@ -23,7 +23,7 @@ enum class Op {
   unlink, link, rename, tmpfile, save_handle, open_handle, symlink, readlink,
   mkdir, rmdir, rename_dir, add_entry, remove_entry, list,
   copy_range, clone, clone_range, dedupe, reflink, defragment, move_extents,
-  fill, disturb, fail_reads, power_cut, kill, remove_all, next_program,
+  fill, disturb, fail_reads, power_cut, kill, remove_all, keep_all, next_program,
   // Only expand_program() and the targets make these.
   open, aio_wait, check_dirs, stop_disturbing, begin, end, mount, umount, mark, quota, empty_volume,
   // clang-format on
@@ -69,6 +69,7 @@ inline constexpr size_t kMaxCallValues = 16000;
 inline constexpr int64_t kFuzzTestUser = 1000;
 
 inline constexpr int kMaxFuzzNodes = 4;
+inline constexpr int64_t kMaxWritePieces = 2048;
 inline constexpr int64_t kSectorBytes = 512;
 inline constexpr int64_t kPageBytes = 4096;
 /// The disk is filled with this byte before it is formatted. No operation writes it.
@@ -89,13 +90,21 @@ struct FuzzOperation {
   /// A bulk step runs `count` times and adds `stride` to the offset each time.
   int64_t count = 1;
   int64_t stride = 0;
-  /// Runs at the same time as the next operation, if that is on another node and the two commute.
+  /// Runs at the same time as the next operation, if that is on another node and the two commute. Several
+  /// such operations in a row form one group.
   bool concurrent = false;
 
   bool has(unsigned trait) const { return (info_of(kind).traits & trait) != 0; }
   bool writes_bytes() const { return has(op_trait::kWrites) && info_of(kind).fields[3] != nullptr; }
+  bool only_inspects() const { return has(op_trait::kReads) || (kind >= Op::stat && kind <= Op::list_files); }
   bool operator==(const FuzzOperation&) const = default;
 };
+
+/// Returns the number of pieces that gives each `unit` bytes of a write their own contents. A piece is a
+/// little shorter than a unit, so that the 256 byte values do not repeat after a power of two.
+inline int64_t pieces_per_unit(int64_t length, int64_t unit) {
+  return length / (unit - 3) + 1;
+}
 
 /// Returns a line such as "node1 write a offset=0 length=5120 byte=0x61".
 std::string text_of(const FuzzOperation& operation);

@@ -82,14 +82,14 @@ TEST(FuzzProgram, MistakesNameTheLineAndTheRemedy) {
   EXPECT_THAT(error_of(head + "node1 read a size=1"), HasSubstr("no setting \"size\""));
   EXPECT_THAT(error_of(head + "node1 direct-read a length=100"), HasSubstr("multiples of 512"));
   EXPECT_THAT(error_of(head + "node1 write a length=1 byte=0x6f"), HasSubstr("stale data"));
-  EXPECT_THAT(error_of(head + "node1 write a length=1 pieces=0"), HasSubstr("pieces must be 1 to 64"));
+  EXPECT_THAT(error_of(head + "node1 write a length=1 pieces=0"), HasSubstr("pieces must be 1 to 2048"));
   EXPECT_THAT(error_of(head + "node1 read a length=1 pieces=2"), HasSubstr("no setting \"pieces\""));
   EXPECT_THAT(error_of(head + "power-cut lose-percent=50"), HasSubstr("barrier=1"));
 }
 
 /// Returns the calls up to the final checks. Concurrent calls have a *.
 std::string calls_of(const std::string& operations) {
-  const FuzzProgram program = parse_fuzz_program("volume ocfs2 nodes=2\n" + operations);
+  const FuzzProgram program = parse_fuzz_program("volume ocfs2 nodes=3\n" + operations);
   std::string out;
   for (const FuzzCall& call : expand_program(program.operations, program.volume, 1)) {
     if (call.operation.kind == Op::check) break;
@@ -109,6 +109,13 @@ TEST(FuzzProgram, CallsOverlapOnlyIfTheyCommute) {
   const std::string first = "node1 write a offset=0 length=10 byte=1 &\n";
   EXPECT_EQ(calls_of(first + "node2 write a offset=10 length=1 byte=2"), "open1* open2* write1* write2* ");
   EXPECT_EQ(calls_of(first + "node2 write a offset=9 length=1 byte=2"), "open1 write1 open2 write2 ");
+  const std::string pair = first + "node2 write a offset=10 length=1 byte=2 &\n";
+  EXPECT_EQ(calls_of(pair + "node3 punch a offset=11 length=1"),
+            "open1* open2* open3* write1* write2* punch3* ");
+  EXPECT_EQ(calls_of(pair + "node3 punch a offset=9 length=1"),
+            "open1* open2* write1* write2* open3 punch3 ");
+  EXPECT_EQ(calls_of("node1 stat a &\nnode1 list-files &\nnode2 stat b"), "stat1* list-files1* stat2* ");
+  EXPECT_EQ(calls_of("node1 stat a &\nnode1 list-files"), "stat1 list-files1 ");
 }
 
 TEST(FuzzProgram, FileContentsKeepRunsAndForgetTruncatedData) {

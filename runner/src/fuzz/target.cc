@@ -36,6 +36,11 @@ std::string result_text(const FuzzOperation& call, const FuzzCallResult& result)
 
 }  // namespace
 
+std::string trace_line(const FuzzOperation& call, const FuzzCallResult* result) {
+  return fmt::format("{} -> {}\n", text_of(call),
+                     result != nullptr ? result_text(call, *result) : "no result");
+}
+
 std::vector<FuzzFinding> FuzzRunner::run_on_new_volume(const FuzzProgram& program, bool check) {
   std::vector<FuzzFinding> out = finish_volume(false);
   if (is_usable()) append_findings(out, run(program));
@@ -74,7 +79,7 @@ std::vector<FuzzFinding> FuzzRunner::run(const FuzzProgram& program) {
         ++successes_[info_of(kind == Op::held_write && !results_[i].was_held ? Op::aio_write : kind).name];
     // A kernel report comes first, because wrong results often follow from it.
     append_findings(out, failures);
-    append_findings(out, judge_trace(calls_, results_, program.volume));
+    append_findings(out, judge_trace(calls_, results_, program.volume, target_.is_stand_in()));
     const bool has_ended = failures.empty() && results_.size() == calls_.size() &&
                            results_.front().error == 0 && results_.back().error == 0;
     may_be_damaged_ = may_be_damaged_ || !failures.empty() || program.contains(Op::fail_reads);
@@ -95,8 +100,7 @@ std::string FuzzRunner::last_trace() const {
     const FuzzOperation& call = calls_[i].operation;
     const bool has_result = i < results_.size();
     if (has_result && results_[i].error == 0 && (call.kind == Op::begin || call.kind == Op::end)) continue;
-    out +=
-        fmt::format("{} -> {}\n", text_of(call), has_result ? result_text(call, results_[i]) : "no result");
+    out += trace_line(call, has_result ? &results_[i] : nullptr);
   }
   return out;
 }

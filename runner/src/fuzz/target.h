@@ -25,7 +25,12 @@ class FuzzTarget {
   virtual std::vector<FuzzFinding> finish_volume(bool check) = 0;
   /// Returns false once a node has hung, died or reported a kernel bug. No other method may be called then.
   virtual bool is_usable() const = 0;
+  /// Returns whether the calls run on another file system than the volume names, which may refuse more calls.
+  virtual bool is_stand_in() const { return false; }
 };
+
+/// Returns a line of a trace, with its newline. `result` is null if the call has not returned.
+std::string trace_line(const FuzzOperation& call, const FuzzCallResult* result);
 
 class FuzzRunner {
  public:
