@@ -36,14 +36,14 @@ std::string steps_script(const FuzzBug& bug) {
   return fmt::format(R"(#!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Guards: this program does not end with {}
-# Nodes: 2
+# Nodes: {}
 # Volumes: 2
 # Ready: configured
 {}# Selection: nightly
 fuzz_program <<'EOF'
 {}EOF
 )",
-                     bug.shrunk.finding.symptom,
+                     bug.shrunk.finding.symptom, std::max(volume.nodes, 2),
                      volume.is_ocfs2() ? "" : fmt::format("# Fs: {}\n", volume.file_system),
                      text_of(bug.shrunk.program));
 }

@@ -9,8 +9,8 @@
 
 namespace o2lab {
 
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(FuzzSettings, file_system, kernel, reference, seed, seconds, shard_index,
-                                   shard_count)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(FuzzSettings, file_system, kernel, reference, seed, seconds,
+                                                shard_index, shard_count, nodes)
 
 namespace {
 

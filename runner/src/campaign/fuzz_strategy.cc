@@ -44,7 +44,7 @@ FuzzStrategy::FuzzStrategy(const RunOptions& run, FuzzState state, Options optio
     : run_(run),
       state_(std::move(state)),
       options_(std::move(options)),
-      case_suffix_(register_fuzz_cases(state_.settings.file_system)) {}
+      case_suffix_(register_fuzz_cases(state_.settings.file_system, state_.settings.nodes)) {}
 
 void FuzzStrategy::on_start(WorkerPool& pool) {
   print_first_lines(pool, run_, {{.test = kFuzzSearchCase + case_suffix_}}, options_.out);

@@ -29,7 +29,7 @@ void search_case(Lab& lab) {
   // Kernel reports become findings of the job.
   lab.record().tolerate_reports("");
   LabFuzzTarget target(lab);
-  run_fuzz_job(target, job, {.on_progress = on_progress});
+  run_fuzz_job(target, job, {.nodes = lab.cluster().size(), .on_progress = on_progress});
   write_file(file, json_text(nlohmann::json{{"job", job}, {"finished", true}}));
 }
 
@@ -45,7 +45,7 @@ void replay_case(Lab& lab) {
 
 }  // namespace
 
-std::string register_fuzz_cases(const std::string& file_system) {
+std::string register_fuzz_cases(const std::string& file_system, int nodes) {
   const FileSystemTraits& traits = file_system_named(file_system);
   const std::string suffix = file_system == kDefaultFileSystem ? "" : "_" + file_system;
   const auto add = [&](const std::string& full_name, CaseBody body, const char* guards) {
@@ -55,8 +55,8 @@ std::string register_fuzz_cases(const std::string& file_system) {
     spec.name = split_at(full_name, '.').at(1) + suffix;
     // The target checks each volume itself.
     register_case(spec, body,
-                  {ForFuzzing(), WithoutUmount(), OnFileSystem(file_system), OnStack(traits.default_stack),
-                   Guards(guards)});
+                  {ForFuzzing(nodes), WithoutUmount(), OnFileSystem(file_system),
+                   OnStack(traits.default_stack), Guards(guards)});
   };
   add(kFuzzSearchCase, search_case, "random programs run, and their findings are shrunk");
   add(kFuzzReplayCase, replay_case,

@@ -13,6 +13,6 @@ inline constexpr const char* kFuzzReplayCase = "Fuzz.Replay";
 
 /// Registers both cases, and returns the suffix of their names for this file system. Call it before the
 /// workers start. Throws ErrorKind::input for an unknown file system.
-std::string register_fuzz_cases(const std::string& file_system);
+std::string register_fuzz_cases(const std::string& file_system, int nodes = 2);
 
 }  // namespace o2lab

@@ -125,7 +125,8 @@ class FuzzSearch {
 
   void search_volume(int64_t number) {
     FuzzRandom random(job_.seed, static_cast<uint64_t>(number));
-    const FuzzVolume volume = options_.volume ? *options_.volume : draw_fuzz_volume(random, job_.file_system);
+    FuzzVolume volume = options_.volume ? *options_.volume : draw_fuzz_volume(random, job_.file_system);
+    if (!options_.volume && volume.nodes > 1) volume.nodes = options_.nodes;
     int left = options_.programs_per_volume > 0 ? options_.programs_per_volume : programs_for(volume);
     do left -= fill_and_check_volume(random, volume, left, number);
     while (options_.programs_per_volume > 0 && left > 0 && runner_.is_usable() && has_time());

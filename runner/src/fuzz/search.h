@@ -58,6 +58,7 @@ struct FuzzSearchOptions {
   /// 0: as many as take a few seconds and fit on the volume. Otherwise, a volume that is used up is replaced.
   int programs_per_volume = 0;
   bool always_avoids_known_crashes = false;  ///< if false, one of eight programs keeps their triggers
+  int nodes = 2;                             ///< of a random volume with more than one node
   /// Called whenever the job has changed. The text says what the lab is doing.
   std::function<void(const std::string&)> on_progress = [](const std::string&) {};
 };

@@ -30,6 +30,7 @@ struct FuzzArguments {
   fs::path known_file;
   fs::path resume_dir;
   int jobs = 0;
+  int nodes = 2;
   bool until_fail = false;
   std::string lab;
 };
@@ -88,7 +89,10 @@ int fuzz_command(Args& args) {
   args.add("--against", arguments.against,
            "Also try each finding on this kernel, or on none. Default: the unpatched kernel, FLAVOUR@none")
       .shows_type("KERNEL");
-  add_jobs_option(args, arguments.jobs, "Search in N labs of two nodes each");
+  add_jobs_option(args, arguments.jobs, "Search in N labs");
+  args.add("--nodes", arguments.nodes, "Nodes in each lab. A volume is mounted on one of them or on all")
+      .in_range(2, kMaxFuzzNodes)
+      .shows_default();
   args.add("--seed", run.seed, "Seed of the volumes and programs. Default: derived from the clock");
   args.add("--known", arguments.known_file,
            "File that lists the known bugs. Default: cases/fuzz-known.toml, which documents the format")
@@ -97,12 +101,12 @@ int fuzz_command(Args& args) {
       args.add("--resume", arguments.resume_dir,
                "Continue the run in this directory, in a new run directory. --time sets a new total time")
           .shows_type("DIR");
-  for (const char* other : {"--fs", "--kernel", "--against", "--seed"})
+  for (const char* other : {"--fs", "--kernel", "--against", "--seed", "--nodes"})
     resume.excludes(args.declared_option(other));
   add_host_options(args, run);
   args.add("--lab", arguments.lab, "Run the program on standard input in this lab").group("");
   args.set_help_footer(
-      R"(Runs random programs of file system calls on one or two nodes and compares the results with a model. Each
+      R"(Runs random programs of file system calls on the nodes and compares the results with a model. Each
 finding is shrunk, confirmed on new nodes and written to findings/NAME/ in the run directory: steps.sh,
 bug.toml and report.txt. With one --seed, GTEST_TOTAL_SHARDS and GTEST_SHARD_INDEX give each host other programs.
 Exit: 0 no findings but those of known bugs, 1 a new finding, 3 host error, 4 no program ran.
@@ -123,8 +127,9 @@ Exit: 0 no findings but those of known bugs, 1 a new finding, 3 host error, 4 no
   normalize_run_options(run, args.command_line());
   const Shard& shard = args.command_line().shard;
   if (!resume.was_given())
-    state.settings = {arguments.file_system, run.flavour, reference_kernel_for(arguments), run.seed, 600,
-                      shard.index,           shard.total};
+    state.settings = {
+        arguments.file_system, run.flavour,    reference_kernel_for(arguments), run.seed, 600, shard.index,
+        shard.total,           arguments.nodes};
   if (arguments.time) state.settings.seconds = to_seconds(*arguments.time);
   return run_supervised([&](const StopFd& stop) { return run_fuzz(arguments, state, stop); });
 }
