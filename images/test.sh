@@ -140,6 +140,11 @@ expect 0 '--------' "$o2work" race "$work/race" --look --count 8
 expect 0 'changes=0' "$o2work" listing "$work/list" --stay 5 --make 3 --node 2
 expect 0 'listings=1 wrong=0' "$o2work" listing "$work/list" --stay 5
 expect 1 'has name 5 0 times' "$o2work" listing "$work/list" --stay 6
+
+# turns: no case uses it, so this is the only test of its options, its protocol and the operations of a seed.
+turns_with_input() { printf '%s\n' "$@" | "$o2work" turns "$work/turns" --node 1 --nodes 3 --seed 1 --unit 16384 --most 262144; }
+expect 0 '^ready.looked 0.did 0 node 1 creates the-longest.*differs: node 1 was refused: Input/output error.*is listed 1 times.looked 3$' \
+  turns_with_input all 'do 1' 'look 1 5 0 0'
 expect 2 'turns needs --node' "$o2work" turns "$work/turns"
 
 printf 'aaa\0\0\377' >"$work/runs"

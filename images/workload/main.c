@@ -76,6 +76,7 @@ static const char help[] =
     "      Sets N (default 300) extended attributes of 100 bytes, named user.0, user.1 and so on.\n"
     "      Then removes the last M of them.\n"
     "  turns DIR --node N --nodes M [--seed S] [--unit CLUSTER_SIZE] [--most MAX_FILE_SIZE]\n"
+    "      Kept for existing scripts. New tests should use `o2lab fuzz` or fuzz_program.\n"
     "      Changes a few files in lockstep with the other nodes and compares them with a model. The seed\n"
     "      determines the operations of each step. Reads these commands from standard input:\n"
     "        do STEP             runs this node's operation and prints \"did ERRNO DESCRIPTION\"\n"

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* `o2work turns` is a model-based test in which all nodes change a few shared files in lockstep. Every
  * node derives the operations of each step from the same seed, and so knows the expected content of every
- * file. After each step, the node compares its model with the file system. */
+ * file. After each step, the node compares its model with the file system.
+ *
+ * No case uses this command. It is kept unchanged for users' scripts, which depend on its protocol and on the
+ * operations of each seed. New checks belong in the fuzzer (runner/src/fuzz/). */
 #pragma once
 
 #include <stddef.h>

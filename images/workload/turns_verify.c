@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Compares the file system with the model of `o2work turns`. Cases match the "differs:" lines. */
+/* Compares the file system with the model of `o2work turns`. Scripts match the "differs:" lines. */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>

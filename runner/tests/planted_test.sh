@@ -36,11 +36,11 @@ fs-inline-truncate SharedChanges.Content: inline data shrinks, on node
 fs-unwritten-zero SharedChanges.Content: write into reserved space, on node
 fs-extent-map-stale SharedChanges.Content: write into a punched hole, on node
 fs-downconvert-busy-pages SharedChanges.PagesUnderWriteback: the file on node
-fs-defrag-shared SharedFiles.NodesTakeTheSameTurnsEachTime: audit fsck_clean|differs: file
-fs-nfs-generation SharedFiles.NodesTakeTheSameTurnsEachTime: the handle of a deleted file: opens
-fs-punch-edge SharedFiles.NodesTakeTheSameTurnsEachTime: bytes from [0-9]+ on are wrong
-fs-refcount-cache SharedFiles.NodesTakeTheSameTurnsEachTime: kernel BUG in ocfs2_make_clusters_writable
-fs-rename-old-dentry SharedFiles.NodesTakeTheSameTurnsEachTime: is there, not gone
+fs-defrag-shared SharedFiles.NodesTakeTheSameTurnsEachTime: audit fsck_clean|(wrong|lost|stale)-data
+fs-nfs-generation SharedFiles.NodesTakeTheSameTurnsEachTime: open-handle-succeeds
+fs-punch-edge SharedFiles.NodesTakeTheSameTurnsEachTime: wrong-data: .* expected 0x00
+fs-refcount-cache SharedFiles.NodesTakeTheSameTurnsEachTime: kernel BUG in (__ocfs2_decrease_refcount|ocfs2_make_clusters_writable)
+fs-rename-old-dentry SharedFiles.NodesTakeTheSameTurnsEachTime: stat-succeeds
 fs-link-race SharedNames.OneNodeGetsEachName: 2 nodes got name
 fs-quota-usage SharedVolume.QuotasCountForAllNodes: to count 4096 KiB for the user
 fs-resize-super SharedVolume.GrowsWhileNodesWrite: SUPERBLOCK_CLUSTERS

@@ -25,7 +25,7 @@ struct FuzzExecutors::Executor {
   std::unique_ptr<RemoteProcess> process;  // declared last, because its thread uses the members above
 };
 
-FuzzExecutors::FuzzExecutors(Lab& lab) : lab_(lab) {}
+FuzzExecutors::FuzzExecutors(Lab& lab, int volume) : lab_(lab), volume_(volume) {}
 FuzzExecutors::~FuzzExecutors() = default;
 
 void FuzzExecutors::drop(int node) {
@@ -35,11 +35,13 @@ void FuzzExecutors::drop(int node) {
 FuzzExecutors::Executor& FuzzExecutors::executor_of(int node) {
   if (const auto found = executors_.find(node); found != executors_.end()) return *found->second;
   auto executor = std::make_unique<Executor>();
-  // After each umount, OCFS2 runs the program in hb_ctl_path to stop a heartbeat that this volume does not
-  // have.
+  // After each umount, OCFS2 runs the program in hb_ctl_path to stop a heartbeat, which the fuzzer's own disk
+  // does not have.
+  const std::string setup =
+      fmt::format("[ ! -e {0} ] || echo /bin/true >{0}", "/proc/sys/fs/ocfs2/nm/hb_ctl_path");
   executor->process = lab_.node(node).start(
-      fmt::format("mkdir -p {0}; [ ! -e {1} ] || echo /bin/true >{1}; exec o2work calls {0}",
-                  o2cb_script::mount_point(kFuzzDisk), "/proc/sys/fs/ocfs2/nm/hb_ctl_path"),
+      fmt::format("mkdir -p {0}; {1}; exec o2work calls {0}", o2cb_script::mount_point(volume_),
+                  volume_ == kFuzzDisk ? setup : ":"),
       [this, &state = *executor](const StampedLine& line) {
         std::optional<FuzzCallResult> result = state.parser.feed(line.text);
         std::unique_lock lock(mutex_);
@@ -130,7 +132,7 @@ FuzzCallResult FuzzExecutors::run_one(const FuzzCall& call) {
 
 void FuzzExecutors::send_held_write(const FuzzCall& call) {
   // The position of the write on the disk is not known before it arrives, so all writes are held until then.
-  DiskPath& path = lab_.cluster().path(call.operation.node, kFuzzDisk);
+  DiskPath& path = lab_.cluster().path(call.operation.node, volume_);
   DiskLog& log = disk_logs_.try_emplace(call.operation.node, path.log_file()).first->second;
   executor_of(call.operation.node);
   const Undo all_writes = hold_writes(path);

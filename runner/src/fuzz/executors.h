@@ -20,7 +20,8 @@ inline constexpr int kFuzzDisk = 1;
 /// The methods throw ErrorKind::timeout if a call hangs, and ErrorKind::check if an executor has exited.
 class FuzzExecutors {
  public:
-  explicit FuzzExecutors(Lab& lab);
+  /// The calls run at the mount point of `volume`.
+  explicit FuzzExecutors(Lab& lab, int volume = kFuzzDisk);
   ~FuzzExecutors();
   FuzzExecutors(const FuzzExecutors&) = delete;
   FuzzExecutors& operator=(const FuzzExecutors&) = delete;
@@ -46,6 +47,7 @@ class FuzzExecutors {
   void release_held_write();
 
   Lab& lab_;
+  const int volume_;
   std::mutex mutex_;
   std::map<int, std::unique_ptr<Executor>> executors_;
   std::map<int, DiskLog> disk_logs_;

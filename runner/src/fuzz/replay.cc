@@ -1,9 +1,34 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "fuzz/replay.h"
 
+#include <fstream>
+
 #include "fuzz/lab_target.h"
+#include "fuzz/model.h"
 
 namespace o2lab {
+
+namespace {
+
+/// Returns the latest calls that have changed the file of the last one in `calls`, each after a newline.
+std::string recent_changes(std::span<const FuzzCall> calls) {
+  using namespace op_trait;
+  constexpr int kMaxChanges = 12;
+  const FuzzOperation& last = calls.back().operation;
+  std::string out;
+  int count = 0;
+  for (auto call = calls.rbegin() + 1; call != calls.rend() && count < kMaxChanges; ++call) {
+    const FuzzOperation& one = call->operation;
+    const bool is_related =
+        !last.has(kNamesFile) || one.file == last.file || (one.has(kHasSource) && one.source == last.file);
+    if (!is_related || !one.has(kNamesFile) || one.only_inspects()) continue;
+    out.insert(0, "\n  " + text_of(one));
+    ++count;
+  }
+  return out;
+}
+
+}  // namespace
 
 FuzzReplay replay_fuzz_program(Lab& lab, const FuzzProgram& program) {
   constexpr int kAttempts = 3;
@@ -17,6 +42,35 @@ FuzzReplay replay_fuzz_program(Lab& lab, const FuzzProgram& program) {
   for (const FuzzFinding& finding : out.findings) lab.fail_with_data_corruption(finding.text());
   target.leave_clean_volume();
   return out;
+}
+
+void run_fuzz_program_on_mounted_volume(Lab& lab, const FuzzProgram& program) {
+  const fs::path& dir = lab.cluster().plan().log_dir;
+  write_file(dir / "program.txt", text_of(program));
+  std::ofstream log(dir / "calls.log");
+  const std::vector<FuzzCall> all = expand_program(program.operations, program.volume, 1);
+  const std::span<const FuzzCall> calls = all;
+  FuzzExecutors executors(lab, 0);
+  FuzzModel model(program.volume, /*may_be_full=*/false, /*is_stand_in=*/false);
+  for (size_t done = 0; done < calls.size();) {
+    std::vector<FuzzCallResult> results;
+    try {
+      executors.run(first_batch(calls.subspan(done)), results);
+    } catch (const Error&) {
+      log << trace_line(executors.unanswered_call(), nullptr);
+      lab.record().set_step(text_of(executors.unanswered_call()));
+      throw;
+    }
+    for (const FuzzCallResult& result : results) {
+      const FuzzCall& call = calls[done++];
+      log << trace_line(call.operation, &result);
+      model.apply(call, result);
+      if (!model.findings().empty())
+        return lab.fail_with_data_corruption(model.findings().front().text() +
+                                             recent_changes(calls.first(done)));
+    }
+  }
+  lab.record().add_metric("fuzz_calls", static_cast<double>(calls.size()));
 }
 
 }  // namespace o2lab

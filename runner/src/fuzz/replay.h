@@ -16,4 +16,9 @@ struct FuzzReplay {
 /// Each finding fails the case. The case needs the cluster of ForFuzzing().
 FuzzReplay replay_fuzz_program(Lab& lab, const FuzzProgram& program);
 
+/// Runs the program on volume 0, which all nodes have mounted, with any stack and storage. The first finding
+/// fails the case and ends the program. The audits after the case check the volume. The program must not
+/// mount, crash or fill the volume.
+void run_fuzz_program_on_mounted_volume(Lab& lab, const FuzzProgram& program);
+
 }  // namespace o2lab
