@@ -29,15 +29,15 @@ fixes=(
   '0013 ^wrong-quota;.* kill.* kill'
   '0014'
   "0016 ^(kernel-.*ocfs2_commit_truncate|fsck-INODE_CLUSTERS).* preallocate .* reflink "
-  '0050 ^(open|open-truncate|access)-succeeds;.*nodes=2.* immutable '
+  '0050 ^(open|open-truncate|access|set-xattr)-succeeds;.*nodes=2.* immutable '
   '0051 ^stale-ctime;.* link .* unlink '
   '0053 ^stale-data;.*(aio|held)-write .*(write|append) '
   '0052 ^stale-data;.*block=(512|1024|2048) .*direct-write '
   '0054 ^kernel-.*(Busy-inodes|generic_shutdown_super).*fail-reads'
-  '0055 ^stale-data;.*(clone-range|copy-range) . source=[^ ]+ offset=[1-9]'
+  '0055 ^(stale-data|clone-range-fails-ERANGE);.*(clone-range|copy-range) [^ ]+ source=[^ ]+ offset=[1-9]'
   "0056 ^lost-data;.*$clone.* punch "
   "0057 $data;.*(aio|held)-write .*(defragment|move-extents) "
-  "0015 $data;.*(clone-range|copy-range|dedupe) "
+  "0015 ($data|^kernel-.*ocfs2_change_extent_flag[^;]*);[^;]*(block=(512|1024|2048) |cluster=(8192|[0-9]{5})).*$clone"
 )
 
 # fuzz DIR OPTION…: searches, with its output in DIR.log. Sets $cpu to the CPU seconds of all processes.
