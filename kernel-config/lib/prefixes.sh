@@ -61,7 +61,8 @@ prefix_label() { # NUMBER
 # series, so a patch to vmlinux is in effect at every prefix. Such a patch is allowed only for the C files of fs/configfs.
 require_swappable_series() {
   ((${#patches[@]} > fixes_end)) || die 2 "$(series_label): --prefixes needs a series with at least one patch"
-  require_swappable_patches "${patches[@]}"
+  # The fixes may also change fs/gfs2. That module is not swapped, and no part of the series depends on it.
+  require_swappable_patches "${patches[@]:fixes_end}"
 }
 
 require_swappable_patches() { # PATCH...

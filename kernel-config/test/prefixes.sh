@@ -102,6 +102,24 @@ test_prefix_and_standalone_build_have_different_cache_keys() {
   expect_same 'parts of a prefix' "$(jq -c .parts "$(jq -r '.prefixes[2].dir' "$json")/build.json")" '["00","01"]'
 }
 
+test_prefixes_allow_gfs2_only_in_fixes() {
+  new_repo prefixes_gfs2
+  echo old >"$tree/fs/gfs2/file.c"
+  edited_copy
+  echo fixed >"$repo/new/fs/gfs2/file.c"
+  add_patch 01-gfs2.patch
+  run_mode --prefixes KERNEL_SRC="$tree"
+  expect_code 2
+  expect_output 'the series changes fs/gfs2/file.c'
+  mkdir "$repo/kernel-config/fixes"
+  mv "$repo/kernel-config/patches/01-gfs2.patch" "$repo/kernel-config/fixes/"
+  echo 01-gfs2.patch >"$repo/kernel-config/fixes/series"
+  sed -i '$d' "$repo/kernel-config/patches/series"
+  patch_line_twenty
+  run_mode --prefixes KERNEL_SRC="$tree"
+  expect_code 0
+}
+
 test_prefixes_share_one_vmlinux() {
   new_repo prefixes_vmlinux
   edited_copy
