@@ -8,10 +8,14 @@ namespace o2lab {
 
 namespace {
 
+bool is_hang(const FuzzFinding& finding) {
+  return finding.symptom.ends_with("-hangs") || finding.symptom.starts_with("kernel-hung-task");
+}
+
 /// Which call hangs depends on timing. Other symptoms are compared exactly, because a family such as "any
 /// complaint of fsck" covers many bugs.
 std::string symptom_to_compare(const FuzzFinding& finding) {
-  return finding.symptom.ends_with("-hangs") ? "hangs" : finding.symptom;
+  return is_hang(finding) ? "hangs" : finding.symptom;
 }
 
 bool is_kernel_report(const FuzzFinding& finding) {
@@ -71,8 +75,10 @@ void FuzzComparison::add_repetition(const std::vector<FuzzFinding>& seen) {
   for (const FuzzFinding& one : seen) {
     symptoms.insert(symptom_to_compare(one));
     // The search goes on after a file system error, but a repetition cannot show what followed the error.
-    if (is_kernel_report(one) && one.symptom == with_patch_.front().symptom)
-      symptoms.insert(in_search_.begin(), in_search_.end());
+    // A hang or a crash after the error may be a bug of its own in the error path.
+    if (!is_kernel_report(one) || is_hang(one) || one.symptom != with_patch_.front().symptom) continue;
+    for (const std::string& consequence : in_search_)
+      if (!ends_repetition(consequence)) symptoms.insert(consequence);
   }
   for (const std::string& symptom : symptoms)
     if (std::ranges::count_if(repetitions_[kWithoutPatch], [&](const Symptoms& one) {

@@ -205,6 +205,23 @@ TEST_F(PatchFuzzerTest, KernelReportStandsForItsConsequences) {
             1);
 }
 
+TEST_F(PatchFuzzerTest, KernelReportDoesNotStandForAHangAfterIt) {
+  found_.finding.symptom = "kernel-OCFS2-ERROR";
+  found_.symptoms = {"kernel-OCFS2-ERROR", "umount-hangs"};
+  EXPECT_EQ(try_patch([](const Trial&) { return "kernel-OCFS2-ERROR"; }), 4);
+}
+
+TEST_F(PatchFuzzerTest, SingleHungTaskOfTheBaseDoesNotClearThePatch) {
+  const std::string report = "kernel-hung-task-o2work-in-ocfs2_cluster_lock";
+  found_.finding.symptom = report;
+  found_.symptoms = {report};
+  int base_runs = 0;
+  EXPECT_EQ(try_patch([&](const Trial& trial) {
+              return trial.kernel == "base" && ++base_runs > 1 ? std::string() : report;
+            }),
+            1);
+}
+
 TEST_F(PatchFuzzerTest, SimilarSymptomOnTheBaseDoesNotClearThePatch) {
   EXPECT_EQ(try_patch(on_base("wrong-size")), 4);
   found_.finding.symptom = "fsck-EXTENT_OVERLAP";
