@@ -72,7 +72,7 @@ check 'build-parallel.sh: a failure gives its exit code and only its message' te
 check 'build-parallel.sh: a failure ends the other builds' flock -n "$tmp/lock" true
 for signal in INT TERM HUP KILL; do
   rm -f "$tmp/begun"
-  env --default-signal=INT "${env_of_lab[@]}" "$parallel" true "$long_build" >"$tmp/out" 2>&1 &
+  env --default-signal=INT,HUP "${env_of_lab[@]}" "$parallel" true "$long_build" >"$tmp/out" 2>&1 &
   until_true 30 test -e "$tmp/begun"
   code=0
   { kill -s "$signal" $! && wait $! || code=$?; } 2>/dev/null
