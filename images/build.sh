@@ -223,7 +223,7 @@ write_image() {
 }
 
 write_json() {
-  printf '{\n  "flavour": "%s",\n  "release": "%s",\n  "hash": "%s",\n  "size_bytes": %d,\n  "packages": {\n' \
+  printf '{\n  "flavour": "%s",\n  "release": "%s",\n  "hash": "%s",\n  "size_bytes": %d,\n  "base_checkpoints": true,\n  "packages": {\n' \
     "$flavour" "$release" "$image_key" "$(stat -c %s "$1")"
   awk -F'\t' '{ printf "%s    \"%s\": \"%s\"", (NR > 1 ? ",\n" : ""), $1, $2 } END { print "" }' "$root_dir/packages.tsv"
   printf '  }\n}\n'

@@ -178,11 +178,15 @@ static int scan_scsi_host(const char* host) {
   return 0;
 }
 
+void scan_scsi_hosts(void) {
+  for_each_directory_entry("/sys/class/scsi_host", scan_scsi_host);
+}
+
 void scan_disks(void) {
   char mode[16];
   if (read_text("/sys/module/scsi_mod/parameters/scan", mode, sizeof(mode)) > 0 &&
       strcmp(mode, "manual") == 0) {
-    for_each_directory_entry("/sys/class/scsi_host", scan_scsi_host);
+    scan_scsi_hosts();
   }
 }
 

@@ -14,9 +14,12 @@ int link_disks_by_serial(void);
  * Must be called before any shared disk is in use. */
 void sort_shared_disks(void);
 
-/* Scans for disks if the kernel was booted with scsi_mod.scan=manual. Only target 0 of each SCSI host is
- * scanned (all LUNs), because libvirt puts the disks of a controller there. The kernel's own scan would
- * query all 255 targets of a virtio-scsi bus, which takes 75 ms under TCG. */
+/* Scans for disks. Only target 0 of each SCSI host is scanned (all LUNs), because libvirt puts the disks of a
+ * controller there. The kernel's own scan would query all 255 targets of a virtio-scsi bus, which takes 75 ms
+ * under TCG. */
+void scan_scsi_hosts(void);
+
+/* Calls scan_scsi_hosts() if the kernel was booted with scsi_mod.scan=manual. */
 void scan_disks(void);
 
 /* Returns nonzero if the kernel has found a SCSI disk but has not yet created its block device. */

@@ -23,8 +23,28 @@
 #include "supervise.h"
 #include "trace.h"
 #include "uevents.h"
+#include "wake.h"
 
 #define SSHD_TIMEOUT_MS 30000
+
+static void set_up_modules(void) {
+  mount_modules();
+  make_device_nodes();
+  make_loop_devices();
+}
+
+/* Completes the boot of a node that the runner has saved as a base checkpoint. Such a node boots with an
+ * empty modules disk and without SCSI disks, and gets both when it is restored. */
+static void attach_disks_after_restore(int intercepted, int uevents) {
+  wait_for_first_restore(intercepted);
+  const double start_time = uptime_seconds();
+  rebind_modules_disk();
+  set_up_modules();
+  scan_scsi_hosts();
+  if (wait_for_sshd_and_disks(-1, uevents, SSHD_TIMEOUT_MS) == 0) {
+    log_ready_after_restore(start_time);
+  }
+}
 
 static void boot(void) {
   install_crash_handlers();
@@ -44,9 +64,11 @@ static void boot(void) {
   }
   set_up_network(&args);
   mount_remaining_filesystems();
-  make_device_nodes();
-  make_loop_devices();
-  scan_disks();
+  const int intercepted = is_modules_disk_empty() ? intercept_first_restore() : -1;
+  if (intercepted < 0) {
+    set_up_modules();
+    scan_disks();
+  }
   start_trace_stream();
   if (args.loglevel > 0) {
     char level[12];
@@ -60,6 +82,9 @@ static void boot(void) {
   } else {
     log_message("not ready: the SSH server is not listening on port 22 after %d s; see /run/sshd.log",
                 SSHD_TIMEOUT_MS / 1000);
+  }
+  if (intercepted >= 0) {
+    attach_disks_after_restore(intercepted, uevents);
   }
   run_supervisor_loop(sshd, uevents);
 }

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "files.h"
 #include "log.h"
 
 /* Mount points for building the overlay. Both directories exist and are empty in every Debian root. */
@@ -15,6 +16,8 @@
 #define MERGED "/media"
 
 #define MODULES_DISK "/dev/vdb"
+#define MODULES_DISK_SYSFS "/sys/block/vdb"
+#define VIRTIO_BLK_DRIVER "/sys/bus/virtio/drivers/virtio_blk"
 #define MODULES_DIR "/lib/modules"
 
 struct mount_entry {
@@ -105,6 +108,24 @@ void mount_remaining_filesystems(void) {
   mkdir("/dev/shm", 01777);
   mount_all(entries, sizeof(entries) / sizeof(entries[0]));
   make_run_directories();
+}
+
+int is_modules_disk_empty(void) {
+  char sectors[24];
+  return read_text(MODULES_DISK_SYSFS "/size", sectors, sizeof(sectors)) > 0 && strcmp(sectors, "0") == 0;
+}
+
+void rebind_modules_disk(void) {
+  char target[256] = "";
+  const char* slash =
+      readlink(MODULES_DISK_SYSFS "/device", target, sizeof(target) - 1) > 0 ? strrchr(target, '/') : NULL;
+  if (slash == NULL || write_kernel_attribute(VIRTIO_BLK_DRIVER "/unbind", slash + 1) != 0 ||
+      write_kernel_attribute(VIRTIO_BLK_DRIVER "/bind", slash + 1) != 0) {
+    log_message("cannot rebind %s: %s", MODULES_DISK, strerror(errno));
+  }
+}
+
+void mount_modules(void) {
   if (mount(MODULES_DISK, MODULES_DIR, "erofs", MS_RDONLY, NULL) != 0) {
     log_message("kernel modules are unavailable: cannot mount %s on %s: %s", MODULES_DISK, MODULES_DIR,
                 strerror(errno));

@@ -9,6 +9,14 @@ int mount_overlay_root(void);
 /* Mounts /proc, /sys and /run, which the rest of the boot needs. */
 void mount_early_filesystems(void);
 
-/* Mounts devpts, /dev/shm, configfs, debugfs and tracefs. Also mounts the second virtio disk, which holds
- * the kernel modules, on /lib/modules. */
+/* Mounts devpts, /dev/shm, configfs, debugfs and tracefs. */
 void mount_remaining_filesystems(void);
+
+/* Returns nonzero if the modules disk, the second virtio disk, exists and has a size of 0. */
+int is_modules_disk_empty(void);
+
+/* Makes the kernel probe the modules disk again, after the host has replaced it. */
+void rebind_modules_disk(void);
+
+/* Mounts the modules disk on /lib/modules. */
+void mount_modules(void);

@@ -9,7 +9,7 @@
 #include "sshd.h"
 #include "uevents.h"
 
-#define DISK_TIMEOUT_MS 2000
+#define DISK_TIMEOUT_MS 10000
 
 /* An inotify event or a uevent normally ends the wait. Polling is the fallback for a kernel that does not
  * send these events. */

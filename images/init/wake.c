@@ -48,6 +48,39 @@ static void reseed_random(const struct timespec* now) {
   }
 }
 
+/* The write end of the pipe of intercept_first_restore(), or -1. */
+static int first_restore_pipe = -1;
+
+int intercept_first_restore(void) {
+  int ends[2];
+  if (pipe2(ends, O_CLOEXEC) != 0) {
+    return -1;
+  }
+  first_restore_pipe = ends[1];
+  return ends[0];
+}
+
+static void close_first_restore_pipe(void) {
+  close(first_restore_pipe);
+  first_restore_pipe = -1;
+}
+
+void wait_for_first_restore(int intercepted) {
+  char byte;
+  close_first_restore_pipe();
+  while (read(intercepted, &byte, 1) < 0 && errno == EINTR) {
+  }
+  close(intercepted);
+}
+
+void log_ready_after_restore(double start_time) {
+  char cmdline[4096];
+  struct boot_args args;
+  read_text("/proc/cmdline", cmdline, sizeof(cmdline));
+  parse_cmdline(cmdline, &args);
+  log_message("ready node=%d woken=%.3f", args.node, uptime_seconds() - start_time);
+}
+
 void resume_after_restore(const struct timespec* now) {
   const double start_time = uptime_seconds();
   if (clock_settime(CLOCK_REALTIME, now) != 0) {
@@ -55,9 +88,12 @@ void resume_after_restore(const struct timespec* now) {
   }
   install_fwcfg_files();
   reseed_random(now);
-  char cmdline[4096];
-  struct boot_args args;
-  read_text("/proc/cmdline", cmdline, sizeof(cmdline));
-  parse_cmdline(cmdline, &args);
-  log_message("ready node=%d woken=%.3f", args.node, uptime_seconds() - start_time);
+  if (first_restore_pipe < 0) {
+    log_ready_after_restore(start_time);
+    return;
+  }
+  if (write(first_restore_pipe, "", 1) != 1) {
+    log_message("cannot notify init of the checkpoint restore: %s", strerror(errno));
+  }
+  close_first_restore_pipe();
 }
