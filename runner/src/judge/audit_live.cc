@@ -6,6 +6,7 @@
 #include <sstream>
 
 #include "base/error.h"
+#include "base/lab_clock.h"
 #include "base/strings.h"
 #include "cluster/volume_disks.h"
 #include "judge/audit.h"
@@ -140,6 +141,8 @@ void audit_journals_replayed(AuditResult& result, Cluster& cluster, WaitHub& hub
         std::string remaining;
         for (const auto& [volume, nodes] : mounts_of) {
           mounted.insert(volume);
+          // A wait counts as idle time, so the nodes would run through many heartbeats while the host reads.
+          const BusyScope busy;
           const std::set<int> dirty = dirty_journals(volume_image(cluster, volume).path());
           if (dirty.size() > nodes)
             remaining +=

@@ -102,6 +102,10 @@ TEST_F(AuditFsck, FindsJournalThatNobodyReplayed) {
     if (name == "journal:0001") put(inode * 4096 + 0xB8, "\x01");  // id1.journal1.ij_flags
   EXPECT_EQ(dirty_journals(disk_.path()), std::set<int>{1});
   EXPECT_EQ(check_volume(disk_.path()).dirty_journals, std::set<int>{1});
+  for (const auto& [inode, name] : parse_system_directory_listing(
+           run_program({"debugfs.ocfs2", "-R", "ls -l //", disk_.path()}, Deadline::in(60s)).out))
+    if (name == "journal:0000") put(inode * 4096 + 0xB8, "\x01");
+  EXPECT_EQ(dirty_journals(disk_.path()), (std::set<int>{0, 1}));
 }
 
 TEST_F(AuditFsck, AcceptsSmallBlocksButFindsTheirDamage) {
