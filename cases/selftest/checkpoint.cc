@@ -65,6 +65,25 @@ LAB_CASE(Checkpoint, NobodyNoticesThatTimeStoodStill, OnStack("o2cb"),
       EXPECT_EQ(node->sh("cat /mnt/" + other->name()), "from " + other->name() + "\n") << node->name();
 }
 
+LAB_CASE(
+    Checkpoint, RestoredNodesAreSetUpLikeBootedOnes, Nodes(2), Volumes(2), Until(Ready::booted), Nightly(),
+    Guards(
+        "restored nodes have their own identities, and the modules, devices and mounts of a booted node")) {
+  for (const char* identity :
+       {"hostname", "cat /proc/sys/kernel/random/boot_id", "head -c 16 /dev/urandom | od -x",
+        "cat /sys/class/net/eth0/address", "cat /sys/class/net/eth1/address"})
+    EXPECT_NE(lab.node(1).sh(identity), lab.node(2).sh(identity)) << identity;
+  const std::string describe_setup =
+      "cut -d' ' -f1 /proc/modules | sort; cut -d' ' -f1-3 /proc/mounts; ls /dev; readlink /dev/shared0; "
+      "readlink /dev/shared1; grep . /sys/block/*/size; md5sum /dev/vdb; hostname; cat /proc/cmdline";
+  Node& node = lab.node(2);
+  const std::string restored = node.sh(describe_setup);
+  lab.kill(node);
+  lab.cluster().boot({&node});
+  EXPECT_NE(last_boot_ready_console_line(lab, node).find("boot="), std::string::npos);
+  EXPECT_EQ(restored, node.sh(describe_setup));
+}
+
 LAB_CASE(Checkpoint, NodesBootWhereACaseAsksForIt, Nodes(1), Until(Ready::booted), FreshNodes(),
          Guards("a case that asks for freshly booted nodes gets them, and none from a checkpoint")) {
   EXPECT_NE(last_boot_ready_console_line(lab, lab.node(1)).find("boot="), std::string::npos)

@@ -494,6 +494,12 @@ bundle() {
 }
 
 has_checkpoint() { compgen -G "$XDG_CACHE_HOME/o2lab/checkpoints/$HOSTNAME/*/checkpoint.json" >/dev/null; }
+# remove_checkpoints_with FILE: removes the checkpoints that have a file of this name.
+remove_checkpoints_with() {
+  local file
+  for file in "$XDG_CACHE_HOME/o2lab/checkpoints/$HOSTNAME"/*/"$1"; do rm -r "${file%/*}"; done
+}
+has_booted_node() { jq -se 'any(.kind == "power_on" and (.fields.restored | not))' "$results/latest/events.jsonl" >/dev/null; }
 has_partial_checkpoint() { compgen -G "$XDG_CACHE_HOME/o2lab/checkpoints/$HOSTNAME/*.part" >/dev/null; }
 # from_checkpoint NAME yes|no: checks whether the nodes of the last case were restored from a checkpoint.
 from_checkpoint() {
@@ -536,6 +542,17 @@ checkpoint() {
   check 'checkpoint: the damage is reported' grep -q 'booting the nodes, because no checkpoint is available: .*node2' "$results.err"
   run_short 'checkpoint: after a damaged one'
   from_checkpoint 'checkpoint: it was recreated' yes
+  remove_checkpoints_with node1.changes
+  run_short 'checkpoint: from the bases'
+  check 'checkpoint: no node boots if the bases exist' eval '! has_booted_node'
+  remove_checkpoints_with base1.devices
+  run_short 'checkpoint: without its base'
+  check 'checkpoint: it outlives its base' eval '! has_booted_node'
+  remove_checkpoints_with node1.changes
+  truncate -s 100000 "$XDG_CACHE_HOME/o2lab/checkpoints/$HOSTNAME"/*/base2.devices
+  run_short 'checkpoint: a damaged base'
+  check 'checkpoint: the damaged base is reported' grep -q 'cannot start from their base checkpoints: .*node2' "$results.err"
+  from_checkpoint 'checkpoint: it is made from booted nodes instead' yes
   check_no_leftovers checkpoint
 }
 

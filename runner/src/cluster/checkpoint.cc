@@ -9,6 +9,7 @@
 #include <cerrno>
 #include <cstring>
 #include <ctime>
+#include <set>
 #include <vector>
 
 #include "base/error.h"
@@ -21,13 +22,15 @@ namespace {
 constexpr const char* kCheckpointInfoFile = "checkpoint.json";
 constexpr std::chrono::hours kMaxUnusedAge = std::chrono::days(14);
 
-/// Returns the disk space that the files in a directory occupy. Holes do not count.
-uint64_t bytes_on_disk(const fs::path& dir) {
+/// Returns the disk space that the files in a directory occupy. Holes do not count, and neither do hard links
+/// to the files in `counted`, to which the directory's files are added.
+uint64_t bytes_on_disk(const fs::path& dir, std::set<ino_t>& counted) {
   uint64_t sum = 0;
   std::error_code ignored;
   for (const auto& entry : fs::directory_iterator(dir, ignored)) {
     struct stat file {};
-    if (::stat(entry.path().c_str(), &file) == 0) sum += static_cast<uint64_t>(file.st_blocks) * 512;
+    if (::stat(entry.path().c_str(), &file) == 0 && counted.insert(file.st_ino).second)
+      sum += static_cast<uint64_t>(file.st_blocks) * 512;
   }
   return sum;
 }
@@ -35,7 +38,11 @@ uint64_t bytes_on_disk(const fs::path& dir) {
 }  // namespace
 
 SavedNode Checkpoint::node(int number) const {
-  return {dir / fmt::format("node{}.memory", number), dir / fmt::format("node{}.devices", number)};
+  return {dir / fmt::format("node{}.changes", number), dir / fmt::format("node{}.devices", number)};
+}
+
+SavedNode Checkpoint::base(int number) const {
+  return {dir / fmt::format("base{}.memory", number), dir / fmt::format("base{}.devices", number)};
 }
 
 fs::path Checkpoint::disk(int volume) const {
@@ -163,7 +170,6 @@ void CheckpointStore::prune(uint64_t max_bytes) {
   struct CacheEntry {
     fs::file_time_type used;
     std::string key;
-    uint64_t bytes;
   };
   std::vector<CacheEntry> all;
   std::error_code ignored;
@@ -174,13 +180,13 @@ void CheckpointStore::prune(uint64_t max_bytes) {
       if (const UniqueFd held = try_lock_checkpoint(key, LOCK_EX)) fs::remove_all(entry.path(), ignored);
       continue;
     }
-    all.push_back(
-        {fs::last_write_time(entry.path() / kCheckpointInfoFile, ignored), key, bytes_on_disk(entry.path())});
+    all.push_back({fs::last_write_time(entry.path() / kCheckpointInfoFile, ignored), key});
   }
   std::sort(all.begin(), all.end(), [](const CacheEntry& a, const CacheEntry& b) { return a.used > b.used; });
   uint64_t sum = 0;
+  std::set<ino_t> counted;
   for (const CacheEntry& one : all) {
-    sum += one.bytes;
+    sum += bytes_on_disk(dir_ / one.key, counted);
     // Keep the lock file. Another process may have it open, and a new file would be a different lock.
     if (sum > max_bytes) remove(one.key);
   }

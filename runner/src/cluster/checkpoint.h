@@ -15,13 +15,19 @@
 namespace o2lab {
 
 /// A saved cluster: the memory and device state of each node and all shared disks, taken at the same moment.
+/// A base checkpoint has a single node that has booted without modules and shared disks. Other checkpoints
+/// store how the memory of each node differs from a base, and have a hard link to the memory of that base. So
+/// any checkpoint can be removed without affecting the others.
 struct Checkpoint {
   fs::path dir;
   /// The contents of checkpoint.json: "made", "inputs", "seconds" (the time that the cluster took to start),
-  /// "events", and "regions" by volume.
+  /// "events", "regions" by volume, and the keys of its "bases".
   nlohmann::json info;
 
+  /// Returns the files of a node. The memory was written by GuestMemory::save_changes().
   SavedNode node(int number) const;
+  /// Returns the files of a node's base. A checkpoint has none for a node that booted.
+  SavedNode base(int number) const;
   fs::path disk(int volume) const;
   /// Returns the file name of a volume's disk image in a checkpoint.
   static std::string disk_name(int volume);

@@ -20,7 +20,7 @@ class CheckpointStoreTest : public testing::Test {
   void make(const std::string& key, size_t bytes = 4096) {
     auto making = store_.begin(key);
     ASSERT_TRUE(making.has_value());
-    write_file(making->dir() / "node1.memory", std::string(bytes, 'm'));
+    write_file(making->dir() / "node1.changes", std::string(bytes, 'm'));
     making->complete({{"what", key}});
   }
   bool exists(const std::string& key) const { return fs::exists(dir_.path() / "store" / key); }
@@ -106,6 +106,21 @@ TEST_F(CheckpointStoreTest, PruneRemovesTheLeastRecentlyUsedFirst) {
   EXPECT_TRUE(exists("used"));
   EXPECT_TRUE(exists("old"));
   EXPECT_FALSE(exists("older"));
+}
+
+TEST_F(CheckpointStoreTest, LinkedBaseCountsOnceAndOutlivesItsEntry) {
+  make("base", 1 << 20);
+  for (const char* key : {"first", "second"}) {
+    auto writer = store_.begin(key);
+    fs::create_hard_link(dir_.path() / "store/base/node1.changes",
+                         Checkpoint{writer->dir(), {}}.base(1).memory);
+    writer->complete({{"what", key}});
+  }
+  store_.prune(3 << 19);
+  for (const char* key : {"base", "first", "second"}) EXPECT_TRUE(exists(key)) << key;
+  store_.remove("base");
+  make("base", 10);
+  EXPECT_EQ(fs::file_size(store_.find("first")->checkpoint.base(1).memory), 1U << 20);
 }
 
 TEST_F(CheckpointStoreTest, PartialCheckpointOfAKilledWriterIsRemoved) {
@@ -243,6 +258,76 @@ TEST(CheckpointKey, IsNullForABuildWithoutAHash) {
   KeyedPlan k;
   k.kernel.info = json::object();
   EXPECT_TRUE(checkpoint_inputs(k.plan, Ready::mounted, "QEMU").is_null());
+}
+
+struct BasePlan : KeyedPlan {
+  BasePlan() {
+    image.info["base_checkpoints"] = true;
+    kernel.boot = dir.path() / "vmlinux";
+    kernel.initrd = dir.path() / "initrd";
+    write_file(kernel.boot, "kernel");
+    write_file(kernel.initrd, "initrd");
+  }
+  std::map<int, json> inputs() const { return base_checkpoint_inputs(plan, "QEMU 7.2.22"); }
+
+  const TemporaryDir dir{testing::TempDir()};
+};
+
+TEST(BaseCheckpointKey, DiffersBetweenNodeNumbers) {
+  const std::map<int, json> inputs = BasePlan().inputs();
+  ASSERT_EQ(inputs.size(), 3U);
+  EXPECT_EQ((std::set{inputs.at(1), inputs.at(2), inputs.at(3)}).size(), 3U);
+}
+
+TEST(BaseCheckpointKey, IsTheSameForOtherModulesDisksAndStacks) {
+  BasePlan other;
+  other.kernel.flavour = "stock@none";
+  other.kernel.info["hash"] = "k2";
+  other.kernel.modules = "/cache/k2/modules.erofs";
+  other.plan.nodes = 2;
+  other.plan.volumes = 2;
+  other.plan.topology.disk_size = 1ULL << 30;
+  other.plan.topology.storage = "multipath";
+  other.plan.topology.heartbeat_mode = HeartbeatMode::user;
+  other.plan.topology.requirements.modules = {"fuse"};
+  EXPECT_EQ(other.inputs().at(2), BasePlan().inputs().at(2));
+}
+
+TEST(BaseCheckpointKey, ChangesWithEverythingThatAffectsTheBoot) {
+  const std::vector<std::function<void(BasePlan&)>> changes = {
+      [](BasePlan&) {},
+      [](BasePlan& b) { write_file(b.kernel.boot, "patched"); },
+      [](BasePlan& b) { write_file(b.kernel.initrd, "patched"); },
+      [](BasePlan& b) { b.kernel.initrd.clear(); },
+      [](BasePlan& b) { b.image.info["hash"] = "i2"; },
+      [](BasePlan& b) { b.plan.accel = Accel::kvm; },
+      [](BasePlan& b) { b.plan.extra_cmdline = "slub_debug=P"; },
+      [](BasePlan& b) { b.plan.topology.requirements.cmdline = {"nokaslr"}; },
+      [](BasePlan& b) { b.plan.topology.memory = 512 << 20; },
+      [](BasePlan& b) { b.plan.topology.vcpus = 2; },
+      [](BasePlan& b) { b.plan.topology.watchdog = true; },
+      [](BasePlan& b) { b.plan.topology.host_power = true; }};
+  std::set<json> seen;
+  for (const auto& change : changes) {
+    BasePlan other;
+    change(other);
+    EXPECT_TRUE(seen.insert(other.inputs().at(1)).second) << "change " << seen.size();
+  }
+}
+
+TEST(BaseCheckpointKey, FollowsTheKernelOfEachNode) {
+  BasePlan mixed;
+  KernelBuild other = mixed.kernel;
+  other.boot = other.initrd;
+  mixed.plan.kernels[2] = &other;
+  EXPECT_EQ(mixed.inputs().at(1), BasePlan().inputs().at(1));
+  EXPECT_NE(mixed.inputs().at(2), BasePlan().inputs().at(2));
+}
+
+TEST(BaseCheckpointKey, ImageWithAnOlderInitHasNoBases) {
+  BasePlan old;
+  old.image.info.erase("base_checkpoints");
+  EXPECT_TRUE(old.inputs().empty());
 }
 
 }  // namespace checkpoint_test

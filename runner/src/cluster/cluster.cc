@@ -4,8 +4,8 @@
 #include "base/cpu_time.h"
 #include "base/error.h"
 #include "base/parallel.h"
-#include "base/pass_time.h"
 #include "cluster/direct_link.h"
+#include "cluster/guest_memory.h"
 #include "cluster/node_requirements.h"
 #include "cluster/suite_disk.h"
 #include "cluster/volume_disks.h"
@@ -56,6 +56,7 @@ Cluster::Cluster(const NodeServices& services, ClusterPlan plan, LeftoverRecord*
         std::make_unique<SharedDisk>(plan_.disk_dir / Checkpoint::disk_name(volume),
                                      storage_of(plan_.topology).disk_bytes(plan_.topology.disk_size)));
   make_disk_paths();
+  savable_memory_.resize(static_cast<size_t>(plan_.nodes));
   if (!plan_.record && plan_.nodes == 2)
     direct_link_ = std::make_unique<DirectLink>(plan_.runtime_dir / "wire");
   for (int number = 1; number <= plan_.nodes; ++number) network_.add_port(number);
@@ -75,7 +76,7 @@ Cluster::Cluster(const NodeServices& services, ClusterPlan plan, LeftoverRecord*
       std::make_unique<HostPower>(*services_.readers, *services_.events, plan_.runtime_dir, plan_.nodes,
                                   PowerActions{[this](int number) { return node(number).running(); },
                                                [this](int number) { node(number).fence(); },
-                                               [this](int number) { power_on(node(number)); }});
+                                               [this](int number) { start(node(number)); }});
 }
 
 std::string disk_log_name(int node, int volume) {
@@ -206,9 +207,7 @@ void Cluster::power_on(Node& node, const SavedNode& saved) {
 void Cluster::boot(const std::vector<Node*>& nodes) {
   const Deadline deadline = Deadline::in_host_time(boot_limit());
   on_each(nodes, [&](Node& node) {
-    SavedNode files;
-    if (plan_.savable) files.memory = Checkpoint{plan_.disk_dir, {}}.node(node.number()).memory;
-    power_on(node, files);
+    start(node);
     wait_ready(node, deadline);
     attach_volumes(plan_, node, *services_.hub);
   });
@@ -226,36 +225,6 @@ void Cluster::wait_ready(Node& node, Deadline deadline) {
   node.wait_ready(deadline);
   apply_requirements(node, plan_.topology.requirements);
   if (after_boot_) after_boot_(node);
-}
-
-void Cluster::save() {
-  const std::vector<Node*> all = nodes();
-  on_each(all, [](Node& node) { node.disconnect(); });
-  // Pause all nodes before saving any of them. The disks are consistent only when no node has requests in
-  // flight.
-  on_each(all, [](Node& node) { node.domain().suspend(); });
-  on_each(all, [&](Node& node) { node.save(Checkpoint{plan_.disk_dir, {}}.node(node.number()).devices); });
-  on_each(all, [](Node& node) { node.power_off(); });
-  for (const auto& disk : disks_) disk->keep();
-}
-
-void Cluster::restore(const Checkpoint& from, const std::map<int, Duration>& delays) {
-  const Deadline deadline = Deadline::in_host_time(boot_limit());
-  for (size_t volume = 0; volume < disks_.size(); ++volume)
-    disks_[volume]->fill_from(from.disk(static_cast<int>(volume)));
-  const std::vector<Node*> all = nodes();
-  on_each(all, [&](Node& node) { power_on(node, from.node(node.number())); });
-  replay_events(from, *services_.events);
-  // Resume the nodes in parallel, each after its entry in `delays`. Until a node resumes, its peers get no
-  // heartbeats or messages from it.
-  const TimePoint first = Clock::now();
-  on_each(all, [&](Node& node) {
-    const auto delay = delays.find(node.number());
-    if (delay != delays.end())
-      sleep_interruptibly_until(*services_.hub, node.name() + " to wake", first + delay->second);
-    node.wake();
-    wait_ready(node, deadline);
-  });
 }
 
 void Cluster::heal() {

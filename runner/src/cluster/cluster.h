@@ -21,6 +21,7 @@
 namespace o2lab {
 
 class DirectLink;
+class GuestMemory;
 
 /// The configuration of a cluster.
 struct ClusterPlan {
@@ -40,7 +41,9 @@ struct ClusterPlan {
   /// Whether frames, disk requests and trace events are recorded. Cases and audits need that. The benchmark
   /// turns it off to measure the overhead; a two-node cluster then also bypasses the switch.
   bool record = true;
-  bool savable = false;  ///< back each node's RAM by a file in disk_dir, as Cluster::save() needs
+  bool savable = false;  ///< keep each node's RAM where Cluster::save() can read it
+  /// By node number, the base checkpoints (see Checkpoint) from which nodes start instead of booting.
+  std::map<int, SavedNode> bases;
   /// Makes QEMU open the disk images itself with cache=none, without disk paths. QEMU then uses 4 KiB
   /// read-modify-write cycles on the sparse file. Concurrent writes of different nodes to adjacent sectors
   /// can then be lost. A self-test uses this to show that the storage case detects such a loss.
@@ -93,6 +96,9 @@ class Cluster {
   /// Saves a consistent checkpoint to ClusterPlan::disk_dir and powers the cluster off. The cluster must have
   /// been booted with ClusterPlan::savable. No fault may be active, and no other thread may use the nodes.
   void save();
+  /// Saves one node as the base checkpoint `to` and powers the node off. The cluster must have been booted
+  /// with ClusterPlan::savable and without volumes.
+  void save_base(Node& node, const Checkpoint& to);
   /// Restores all nodes from a checkpoint of the same plan and waits until they answer SSH. The disks must
   /// not have been used yet. The result equals a cluster started in this run, except that the startup is not
   /// recorded. `delays` postpones the resumption of single nodes, by node number; to the other nodes they are
@@ -129,6 +135,8 @@ class Cluster {
   std::unique_ptr<DiskPath> make_disk_path(int node, int volume);
   /// Removes the faults from the node's disk paths and starts its QEMU.
   void power_on(Node& node, const SavedNode& saved = {});
+  /// Boots the node, or resumes it from its base. Does not wait for the guest.
+  void start(Node& node);
   /// Waits until the node answers SSH, then calls the after_boot() function.
   void wait_ready(Node& node, Deadline deadline);
 
@@ -144,6 +152,7 @@ class Cluster {
   std::vector<std::vector<std::unique_ptr<DiskPath>>> disk_paths_;  ///< indexed by node, then by volume
   std::mutex pids_mutex_;
   std::vector<pid_t> disk_path_pids_;
+  std::vector<std::unique_ptr<GuestMemory>> savable_memory_;  ///< indexed by node; see ClusterPlan::savable
   std::vector<std::unique_ptr<Node>> nodes_;
   std::function<void(Node&)> after_boot_;
   std::unique_ptr<HostPower> host_power_;  ///< declared last, so that it is destroyed before nodes_

@@ -2,9 +2,6 @@
 #include "disk/shared_disk.h"
 
 #include <fcntl.h>
-#include <linux/fs.h>
-#include <sys/ioctl.h>
-#include <sys/sendfile.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -12,6 +9,7 @@
 
 #include "base/error.h"
 #include "base/paths.h"
+#include "disk/sparse_file.h"
 #include "disk/write_cache.h"
 
 namespace o2lab {
@@ -28,36 +26,6 @@ void check_free_space(const fs::path& file, uint64_t bytes) {
     fail(ErrorKind::environment,
          "no room for the shared disk in {}: {} MiB left, {} MiB needed: free some space or set TMPDIR",
          folder.native(), left >> 20, (std::min(bytes, kMinFreeBytes) + (1 << 20) - 1) >> 20);
-}
-
-/// Copies the bytes from `offset` to `end`. In the target, they are `shift` bytes closer to the start.
-void copy_range(int from, int to, off_t offset, off_t end, off_t shift) {
-  off_t in = offset;
-  while (in < end) {
-    off_t out = in - shift;
-    const auto left = static_cast<size_t>(end - in);
-    ssize_t n = ::copy_file_range(from, &in, to, &out, left, 0);
-    // copy_file_range() fails across file systems, on some file systems and in some containers. After a real
-    // I/O error, sendfile() fails too.
-    if (n < 0 && ::lseek(to, out, SEEK_SET) == out) n = ::sendfile(to, from, &in, left);
-    if (n < 0 && errno == EINTR) continue;
-    if (n < 0) fail_errno("copy the shared disk");
-    if (n == 0) fail(ErrorKind::infra, "a disk image was truncated while it was being copied");
-  }
-}
-
-void copy_sparse_file(int from, int to, off_t start, off_t size) {
-  if (start == 0 && ::ioctl(to, FICLONE, from) == 0) return;
-  if (::ftruncate(to, size) != 0) fail_errno("ftruncate");
-  for (off_t at = start; at < start + size;) {
-    const off_t data = ::lseek(from, at, SEEK_DATA);
-    if (data < 0 && errno == ENXIO) return;
-    if (data < 0) fail_errno("lseek(SEEK_DATA)");
-    const off_t hole = ::lseek(from, data, SEEK_HOLE);
-    if (hole < 0) fail_errno("lseek(SEEK_HOLE)");
-    copy_range(from, to, data, hole, start);
-    at = hole;
-  }
 }
 
 }  // namespace

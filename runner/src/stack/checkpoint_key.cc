@@ -6,6 +6,7 @@
 #include <array>
 #include <fstream>
 
+#include "base/archive.h"
 #include "base/error.h"
 #include "base/paths.h"
 #include "base/sha256.h"
@@ -20,18 +21,18 @@ namespace o2lab {
 namespace {
 
 /// The version of the checkpoint file format.
-constexpr int kCheckpointFormatVersion = 4;
+constexpr int kCheckpointFormatVersion = 5;
 constexpr size_t kKeyHexDigits = 16;
 
 /// Returns the domain XML of a node, with fixed values for everything that differs between runs: file paths,
 /// sockets and port numbers.
-std::string normalized_domain_xml(ClusterPlan plan) {
+std::string normalized_domain_xml(ClusterPlan plan, int number) {
   plan.runtime_dir = "/runtime";
   // A checkpoint can be restored with any lab clock, unless its guests were booted with a non-default clock
   // rate.
   plan.clock = {plan.clock.rate == 1 ? "" : "/clock", "/clock-library", plan.clock.rate};
-  NodeSpec spec = spec_of(node_plan(plan, 1));
-  spec.name = "node1";
+  NodeSpec spec = spec_of(node_plan(plan, number));
+  spec.name = "node";
   spec.kernel = "/kernel";
   if (!spec.initrd.empty()) spec.initrd = "/initrd";
   spec.root_image = "/root-image";
@@ -75,7 +76,7 @@ nlohmann::json checkpoint_inputs(const ClusterPlan& plan, Ready ready, const std
                         {"nodes", plan.nodes},
                         {"volumes", plan.volumes},
                         {"disk_size", plan.topology.disk_size},
-                        {"machine", normalized_domain_xml(plan)},
+                        {"machine", normalized_domain_xml(plan, 1)},
                         {"steps", sha256_of(json_text(steps))}};
   if (const StorageRow& storage = storage_of(plan.topology); storage.boot_scripts != nullptr) {
     const StorageBootScripts scripts = storage.boot_scripts(plan.volumes);
@@ -86,6 +87,40 @@ nlohmann::json checkpoint_inputs(const ClusterPlan& plan, Ready ready, const std
     const std::string own = build->info.value("hash", "");
     if (own.empty()) return nullptr;
     out["kernels"][std::to_string(node)] = own;
+  }
+  return out;
+}
+
+ClusterPlan without_disks_and_requirements(ClusterPlan plan) {
+  plan.extra_cmdline = node_plan(plan, 1).extra_cmdline;
+  plan.topology.requirements = {};
+  plan.topology.storage = kPlainStorage;
+  plan.topology.file.clear();  // see suite_disk()
+  plan.volumes = 0;
+  return plan;
+}
+
+std::map<int, nlohmann::json> base_checkpoint_inputs(const ClusterPlan& plan, const std::string& hypervisor) {
+  std::map<int, nlohmann::json> out;
+  const std::string image = plan.image->info.value("hash", "");
+  // The init of an older image, as in a bundle, cannot attach disks after a restore.
+  if (image.empty() || !plan.image->info.value("base_checkpoints", false)) return out;
+  // The hash of a kernel build covers its modules too, so the files that boot are identified by their
+  // content.
+  std::map<fs::path, std::string> digests{{"", ""}};
+  const auto digest = [&](const fs::path& file) {
+    if (!digests.contains(file)) digests[file] = digest_of(file).sha256;
+    return digests[file];
+  };
+  const ClusterPlan bare = without_disks_and_requirements(plan);
+  for (int node = 1; node <= plan.nodes; ++node) {
+    out[node] = {{"format", kCheckpointFormatVersion},
+                 {"hypervisor", hypervisor},
+                 {"boot", digest(kernel_of(plan, node).boot)},
+                 {"initrd", digest(kernel_of(plan, node).initrd)},
+                 {"image", image},
+                 {"machine", normalized_domain_xml(bare, node)}};
+    if (plan.accel == Accel::kvm) out[node]["cpu"] = host_cpu_hash();
   }
   return out;
 }

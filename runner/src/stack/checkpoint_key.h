@@ -2,6 +2,7 @@
 // Computes the cache key of a checkpoint from everything that determines the saved cluster.
 #pragma once
 
+#include <map>
 #include <nlohmann/json.hpp>
 #include <string>
 
@@ -14,6 +15,15 @@ namespace o2lab {
 /// stack's steps and the hypervisor version. Returns null if a build has no hash, in which case no checkpoint
 /// may be used.
 nlohmann::json checkpoint_inputs(const ClusterPlan& plan, Ready ready, const std::string& hypervisor);
+
+/// Returns `plan` without shared disks, and without the requirements that are applied after the boot. Its
+/// nodes have the same kernel command line and the same devices otherwise.
+ClusterPlan without_disks_and_requirements(ClusterPlan plan);
+
+/// Returns, by node number, everything that determines the base checkpoints for a cluster. Neither the
+/// modules nor the disks nor the stack are among the inputs. Returns nothing if the image does not support
+/// bases.
+std::map<int, nlohmann::json> base_checkpoint_inputs(const ClusterPlan& plan, const std::string& hypervisor);
 
 /// Returns the hash of `inputs` as 16 hex digits.
 std::string checkpoint_key(const nlohmann::json& inputs);

@@ -203,7 +203,7 @@ TEST_F(DomainXml, PciSlotsAreDistinctAndOnTheRootBus) {
   EXPECT_EQ(count("//address[@type='pci'][@slot=../preceding-sibling::*/address/@slot]"), 0U);
 }
 
-TEST_F(DomainXml, MemoryFileIsSharedForSavingAndPrivateForRestoring) {
+TEST_F(DomainXml, MemoryFileIsSharedForSavingAndForRestoring) {
   NodeSpec spec = full_node();
   spec.cluster_socket.clear();
   spec.memory_file = "/c/with,comma/node2.memory";
@@ -214,8 +214,18 @@ TEST_F(DomainXml, MemoryFileIsSharedForSavingAndPrivateForRestoring) {
   EXPECT_EQ(count("//qemu:arg[@value='-incoming']"), 0U);
   spec.saved_devices = "/c/node2.devices";
   render(spec);
-  EXPECT_THAT(at("//qemu:arg[6]/@value"), testing::HasSubstr(R"("share":false)"));
+  EXPECT_THAT(at("//qemu:arg[6]/@value"), testing::HasSubstr(R"("share":true)"));
   EXPECT_EQ(count("//qemu:arg[@value='-incoming']"), 1U);
+}
+
+TEST_F(DomainXml, SavableNodeWithoutDisksHasTheScsiController) {
+  NodeSpec spec = full_node();
+  spec.disks.clear();
+  render(spec);
+  EXPECT_EQ(count("//controller[@type='scsi']"), 0U);
+  spec.memory_file = "/c/node2.memory";
+  render(spec);
+  EXPECT_EQ(count("//controller[@type='scsi']"), 1U);
 }
 
 TEST_F(DomainXml, OnlyKvmNodesUseIoeventfd) {

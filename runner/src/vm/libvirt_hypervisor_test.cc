@@ -210,7 +210,8 @@ TEST(LibvirtHypervisor, RestoredNodesContinueFromTheSavedState) {
     for (int number = 2; number <= 3; ++number) {
       specs.push_back(lab.spec(number, TinyKernelAction::reset_on_key));
       specs.back().number = first.number;
-      specs.back().memory_file = first.memory_file;
+      specs.back().memory_file = lab.dir / fmt::format("memory{}", number);
+      write_file(specs.back().memory_file, memory);
       specs.back().saved_devices = lab.dir / "devices";
       nodes.push_back(lab.hypervisor().create(specs.back()));
     }
@@ -220,7 +221,6 @@ TEST(LibvirtHypervisor, RestoredNodesContinueFromTheSavedState) {
       nodes[i]->resume();
       EXPECT_TRUE(lab.events.wait_for(specs[i].name, What::shutdown));
     }
-    EXPECT_EQ(read_file(first.memory_file), memory);
   });
 }
 

@@ -67,8 +67,9 @@ struct NodeSpec {
   bool watchdog = false;  ///< adds an i6300esb watchdog, whose expiry ends the node
 
   fs::path memory_file;  ///< file that holds the guest memory, memory_mib long; empty: no file
-  /// State written by Domain::save_devices() for a node with the same hardware. The node does not boot: it
-  /// starts from that state, suspended, and does not change memory_file. Empty: it boots.
+  /// State written by Domain::save_devices() for a node with the same hardware, or with fewer `disks`. The
+  /// node does not boot: it starts from that state and from the content of memory_file, suspended. Empty: it
+  /// boots.
   fs::path saved_devices;
 
   /// Cluster Ethernet address, 52:54:00:cc:00:NN with NN the node number.

@@ -10,20 +10,18 @@
 #include "kernel/custom_kernels.h"
 #include "stack/checkpoint_key.h"
 #include "stack/stack.h"
+#include "worker/checkpoint_builder.h"
 
 namespace o2lab {
 
 namespace {
 
-/// The size limit for all checkpoints together. A checkpoint with three mounted nodes takes about 200 MB.
+/// The size limit for all checkpoints together.
 constexpr uint64_t kMaxCheckpointBytes = 16ULL << 30;
 constexpr uint64_t kMinFreeCacheBytes = 4ULL << 30;
 
-std::string describe_cluster(const ClusterPlan& plan, const CaseSpec& spec) {
-  return fmt::format(
-      "{} nodes of {}, {}{}, kernel {}", plan.nodes, plan.topology.name, name_of(spec.ready),
-      spec.ready == Ready::booted ? "" : fmt::format(", {} on {}", spec.file_system, effective_stack(spec)),
-      plan.kernel->flavour);
+std::vector<std::string> base_keys(const Checkpoint& checkpoint) {
+  return checkpoint.info.value("bases", std::vector<std::string>());
 }
 
 /// Random delays between the heartbeats of restored nodes, and before the case body starts. Without them, all
@@ -60,15 +58,6 @@ void copy_console_logs(const fs::path& from, const fs::path& to) {
   for (const auto& file : fs::directory_iterator(from, ignored))
     if (file.path().extension() == ".console")
       fs::copy_file(file.path(), to / file.path().filename(), ignored);
-}
-
-/// Removes the network and disk recordings of the checkpoint creation, because they belong to no case.
-void remove_io_recordings(const ClusterPlan& plan) {
-  std::error_code ignored;
-  fs::remove(plan.log_dir / "network.pcapng", ignored);
-  for (int node = 1; node <= plan.nodes; ++node)
-    for (int volume = 0; volume < plan.volumes; ++volume)
-      fs::remove(plan.log_dir / disk_log_name(node, volume), ignored);
 }
 
 }  // namespace
@@ -131,7 +120,11 @@ std::optional<CheckpointStore::Found> FreshCluster::find_or_make_checkpoint(cons
           return PredicateResult{writer.has_value(), "it is locked"};
         },
         100ms, WaitHub::Ask::polled);
-    if (found) return found;
+    if (found) {
+      // Mark the bases as used, so that they are still cached for the next patch.
+      for (const std::string& base : base_keys(found->checkpoint)) checkpoint_store_.find(base);
+      return found;
+    }
     for (uint64_t max = kMaxCheckpointBytes; free_bytes(cache_dir()) < kMinFreeCacheBytes; max /= 4) {
       if (max == 0)
         fail(ErrorKind::environment, "{}: less than {} GiB free", cache_dir().native(),
@@ -163,48 +156,7 @@ std::optional<CheckpointStore::Found> FreshCluster::find_or_make_checkpoint(cons
 
 void FreshCluster::make_checkpoint(const CaseSpec& spec, const nlohmann::json& inputs,
                                    CheckpointStore::Writer writer) try {
-  EventLog& events = lab_.events();
-  const TimePoint begun = Clock::now();
-  const size_t position = events.position();
-  ClusterPlan plan = lab_.cluster_plan_for(spec, writer.dir());
-  plan.savable = true;
-  const std::string what = describe_cluster(plan, spec);
-  live_cluster_.create_cluster(plan);
-  try {
-    live_cluster_.boot_to_ready_state(spec);
-  } catch (const Error& error) {
-    // Record the error, because it would also have failed the case if the case had booted these nodes.
-    // ErrorKind::environment and ErrorKind::infra are exempt: a host that cannot run savable nodes may still
-    // run ordinary ones.
-    if (error.kind() != ErrorKind::environment && error.kind() != ErrorKind::infra)
-      lab_.record_error(error, evidence_.record);
-    throw;
-  }
-  const Duration startup_time = Clock::now() - begun;
-  for (const Node* node : live_cluster_.cluster().nodes())
-    evidence_.oracle.expect(node->number(), Cause::host_power, within(30s), Clock::now());
-  live_cluster_.cluster().save();
-  const nlohmann::json replayed = events_to_replay(
-      events.since(position, [](const Event& event) { return event.source == event_source::kTrace; }));
-  const nlohmann::json regions = live_cluster_.heartbeat_regions();
-  live_cluster_.destroy_cluster();
-  remove_io_recordings(plan);
-  CaseResult seen;
-  evidence_.record.copy_to(seen);
-  if (!seen.kernel_reports.empty() || evidence_.record.failed())
-    fail(ErrorKind::kernel, "the kernel logged a warning while the cluster was starting: {}",
-         seen.kernel_reports.empty() ? seen.reason() : seen.kernel_reports[0].title);
-  if (!evidence_.record.lost_lines().empty())
-    fail(ErrorKind::infra, "{}", evidence_.record.lost_lines().front().text);
-  writer.complete({{"made", wall_time(Clock::now())},
-                   {"what", what},
-                   {"seconds", to_seconds(startup_time)},
-                   {"inputs", inputs},
-                   {"events", replayed},
-                   {"regions", regions}});
-  events.add(
-      0, event_type::kCheckpointMade,
-      {{"key", checkpoint_key(inputs)}, {"what", what}, {"seconds", to_seconds(Clock::now() - begun)}});
+  CheckpointBuilder(lab_, live_cluster_, evidence_, checkpoint_store_).build(spec, inputs, writer);
 } catch (const std::exception&) {
   failed_checkpoint_logs_ = lab_.run_dir() / ("checkpoint-" + checkpoint_key(inputs));
   copy_console_logs(writer.dir(), failed_checkpoint_logs_);
@@ -218,6 +170,7 @@ std::string FreshCluster::bring_up(const CaseSpec& spec, const fs::path& dir,
   if (from) {
     std::string key = from->checkpoint.dir.filename();
     const auto discard = [&] {
+      for (const std::string& base : base_keys(from->checkpoint)) checkpoint_store_.remove(base);
       from.reset();  // release the lock, which would prevent the removal
       checkpoint_store_.remove(key);
     };
@@ -251,12 +204,7 @@ bool FreshCluster::restore(const CaseSpec& spec, const CheckpointStore::Found& f
         found.checkpoint.info.at("regions").get<std::map<int, HeartbeatRegion>>());
     live_cluster_.publish(spec);
   } catch (const Error& error) {
-    // A QEMU that cannot load a damaged checkpoint exits without a known cause. That is not a kernel failure.
-    const auto deaths = lab_.events().since(position, [](const Event& event) {
-      const std::string cause = event.is(event_type::kNodeDied) ? event.fields.value("cause", "") : "";
-      return !cause.empty() && cause != name_of(Cause::unknown) && cause != name_of(Cause::host_power);
-    });
-    if (error.kind() == ErrorKind::kernel || evidence_.record.failed() || !deaths.empty()) throw;
+    if (kernel_failed_after_restore(error, evidence_, lab_.events(), position)) throw;
     live_cluster_.destroy_cluster();
     if (lab_.interrupted()) throw;
     report_no_checkpoint(fmt::format("{}: {}", found.checkpoint.dir.native(), error.what()));

@@ -16,8 +16,7 @@ class FreshCluster : public ClusterSource {
  public:
   FreshCluster(LabContext& lab, LiveCluster& live, CaseEvidence& evidence);
 
-  /// Finds the checkpoint for this case, or creates the checkpoint if there is none. Creating one takes as
-  /// long as starting the cluster.
+  /// Finds the checkpoint for this case, or creates the checkpoint if there is none.
   bool prepare_for_case(const CaseSpec& spec) override;
   std::string bring_up(const CaseSpec& spec, const fs::path& case_dir, uint64_t seed) override;
   /// Brings the cluster to the state in which the case starts, without the random delays that bring_up() adds

@@ -1,0 +1,195 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "worker/checkpoint_builder.h"
+
+#include "stack/checkpoint_key.h"
+#include "stack/stack.h"
+
+namespace o2lab {
+
+namespace {
+
+std::string describe_cluster(const ClusterPlan& plan, const CaseSpec& spec) {
+  return fmt::format(
+      "{} nodes of {}, {}{}, kernel {}", plan.nodes, plan.topology.name, name_of(spec.ready),
+      spec.ready == Ready::booted ? "" : fmt::format(", {} on {}", spec.file_system, effective_stack(spec)),
+      plan.kernel->flavour);
+}
+
+/// Removes the network and disk recordings of the checkpoint creation, because they belong to no case.
+void remove_io_recordings(const ClusterPlan& plan) {
+  std::error_code ignored;
+  fs::remove(plan.log_dir / "network.pcapng", ignored);
+  for (int node = 1; node <= plan.nodes; ++node)
+    for (int volume = 0; volume < plan.volumes; ++volume)
+      fs::remove(plan.log_dir / disk_log_name(node, volume), ignored);
+}
+
+}  // namespace
+
+bool kernel_failed_after_restore(const Error& error, const CaseEvidence& evidence, const EventLog& events,
+                                 size_t position) {
+  const auto deaths = events.since(position, [](const Event& event) {
+    const std::string cause = event.is(event_type::kNodeDied) ? event.fields.value("cause", "") : "";
+    return !cause.empty() && cause != name_of(Cause::unknown) && cause != name_of(Cause::host_power);
+  });
+  return error.kind() == ErrorKind::kernel || evidence.record.failed() || !deaths.empty();
+}
+
+void CheckpointBuilder::build(const CaseSpec& spec, const nlohmann::json& inputs,
+                              CheckpointStore::Writer& writer) {
+  ClusterPlan plan = lab_.cluster_plan_for(spec, writer.dir());
+  plan.savable = true;
+  find_or_make_bases(plan);
+  const TimePoint begun = Clock::now();
+  const size_t position = lab_.events().position();
+  create_cluster_from_bases(plan);
+  run_as_part_of_case([&] { live_cluster_.boot_to_ready_state(spec); });
+  expect_power_off();
+  live_cluster_.cluster().save();
+  const nlohmann::json replayed = events_to_replay(
+      lab_.events().since(position, [](const Event& event) { return event.source == event_source::kTrace; }));
+  const nlohmann::json regions = live_cluster_.heartbeat_regions();
+  live_cluster_.destroy_cluster();
+  remove_io_recordings(plan);
+  fail_if_kernel_reported();
+  std::vector<std::string> base_keys;
+  for (const auto& [node, base] : bases_) base_keys.push_back(base.checkpoint.dir.filename());
+  complete(writer,
+           {{"what", describe_cluster(plan, spec)},
+            {"inputs", inputs},
+            {"events", replayed},
+            {"regions", regions},
+            {"bases", base_keys}},
+           begun);
+}
+
+void CheckpointBuilder::find_or_make_bases(const ClusterPlan& plan) {
+  const std::map<int, nlohmann::json> inputs =
+      base_checkpoint_inputs(plan, lab_.result().host.at("hypervisor"));
+  // This lab never waits while it holds the writer of a base, so two labs cannot wait for each other.
+  while (bases_.size() < inputs.size()) {
+    Writers writers;
+    const auto find_or_begin = [&] {
+      for (const auto& [node, of_node] : inputs) {
+        if (bases_.contains(node)) continue;
+        const std::string key = checkpoint_key(of_node);
+        if (auto found = store_.find(key))
+          bases_.emplace(node, std::move(*found));
+        else if (auto writer = store_.begin(key))
+          writers.emplace(node, std::move(*writer));
+      }
+      return PredicateResult{!writers.empty() || bases_.size() == inputs.size(), "it is locked"};
+    };
+    lab_.hub().wait("another lab to make a base checkpoint", Deadline::in_host_time(5min), find_or_begin,
+                    100ms, WaitHub::Ask::polled);
+    if (!writers.empty()) make_bases(plan, inputs, writers);
+  }
+}
+
+void CheckpointBuilder::make_bases(const ClusterPlan& plan, const std::map<int, nlohmann::json>& inputs,
+                                   Writers& writers) {
+  const TimePoint begun = Clock::now();
+  ClusterPlan bare = without_disks_and_requirements(plan);
+  // With an empty modules disk, a base cannot contain anything of the module build for which it was created.
+  const fs::path empty_disk = plan.log_dir / "no-modules";
+  write_file(empty_disk, "");
+  for (const auto& [node, writer] : writers) {
+    KernelBuild& kernel = kernels_without_modules_[node] = kernel_of(plan, node);
+    kernel.modules = empty_disk;
+    kernel.dir = plan.log_dir;  // has no kLineProbeScript
+    bare.kernels[node] = &kernel;
+  }
+  live_cluster_.create_cluster(bare);
+  Cluster& cluster = live_cluster_.cluster();
+  std::vector<Node*> nodes;
+  for (const auto& [node, writer] : writers) nodes.push_back(&cluster.node(node));
+  evidence_.record.set_step("boot");
+  run_as_part_of_case([&] { cluster.boot(nodes); });
+  expect_power_off();
+  on_each(nodes, [&](Node& node) { cluster.save_base(node, {writers.at(node.number()).dir(), {}}); });
+  live_cluster_.destroy_cluster();
+  fs::remove(empty_disk);
+  fail_if_kernel_reported();
+  for (auto& [node, writer] : writers)
+    complete(writer,
+             {{"what", fmt::format("base of node{}, Linux {}", node, kernel_of(plan, node).release)},
+              {"inputs", inputs.at(node)}},
+             begun);
+  evidence_.reset();
+}
+
+void CheckpointBuilder::create_cluster_from_bases(ClusterPlan plan) {
+  for (const auto& [node, base] : bases_) plan.bases[node] = base.checkpoint.base(node);
+  live_cluster_.create_cluster(plan);
+  if (bases_.empty()) return;
+  const size_t position = lab_.events().position();
+  evidence_.record.set_step("boot");
+  try {
+    live_cluster_.cluster().boot(live_cluster_.cluster().nodes());
+  } catch (const Error& error) {
+    if (lab_.interrupted()) throw;
+    // ErrorKind::input means that the requirements of the case cannot be set up.
+    if (error.kind() != ErrorKind::input) remove_bases();  // they may be damaged
+    if (error.kind() == ErrorKind::input ||
+        kernel_failed_after_restore(error, evidence_, lab_.events(), position)) {
+      record_failure_of_case(error);
+      throw;
+    }
+    live_cluster_.destroy_cluster();
+    evidence_.reset();
+    fmt::print(stderr,
+               "o2lab: booting the nodes, because they cannot start from their base checkpoints: {}\n",
+               error.what());
+    plan.bases.clear();
+    live_cluster_.create_cluster(plan);
+  }
+}
+
+void CheckpointBuilder::remove_bases() {
+  while (!bases_.empty()) {
+    const std::string key = bases_.begin()->second.checkpoint.dir.filename();
+    bases_.erase(bases_.begin());  // release the lock, which would prevent the removal
+    store_.remove(key);
+  }
+}
+
+void CheckpointBuilder::record_failure_of_case(const Error& error) {
+  // A host that cannot run savable nodes may still run ordinary ones.
+  if (error.kind() != ErrorKind::environment && error.kind() != ErrorKind::infra)
+    lab_.record_error(error, evidence_.record);
+}
+
+void CheckpointBuilder::run_as_part_of_case(const std::function<void()>& work) {
+  try {
+    work();
+  } catch (const Error& error) {
+    record_failure_of_case(error);
+    throw;
+  }
+}
+
+void CheckpointBuilder::expect_power_off() {
+  for (const Node* node : live_cluster_.cluster().running_nodes())
+    evidence_.oracle.expect(node->number(), Cause::host_power, within(30s), Clock::now());
+}
+
+void CheckpointBuilder::fail_if_kernel_reported() const {
+  CaseResult seen;
+  evidence_.record.copy_to(seen);
+  if (!seen.kernel_reports.empty() || evidence_.record.failed())
+    fail(ErrorKind::kernel, "the kernel logged a warning while the cluster was starting: {}",
+         seen.kernel_reports.empty() ? seen.reason() : seen.kernel_reports[0].title);
+  if (!evidence_.record.lost_lines().empty())
+    fail(ErrorKind::infra, "{}", evidence_.record.lost_lines().front().text);
+}
+
+void CheckpointBuilder::complete(CheckpointStore::Writer& writer, nlohmann::json info, TimePoint begun) {
+  info["made"] = wall_time(Clock::now());
+  info["seconds"] = to_seconds(Clock::now() - begun);
+  writer.complete(info);
+  lab_.events().add(
+      0, event_type::kCheckpointMade,
+      {{"key", checkpoint_key(info["inputs"])}, {"what", info["what"]}, {"seconds", info["seconds"]}});
+}
+
+}  // namespace o2lab

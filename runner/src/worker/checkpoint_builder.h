@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Creates the checkpoint of a cluster, and the base checkpoints from which its nodes start.
+#pragma once
+
+#include <functional>
+#include <map>
+
+#include "cluster/checkpoint.h"
+#include "worker/live_cluster.h"
+
+namespace o2lab {
+
+/// Creates one checkpoint. Its nodes start from base checkpoints, so a node number boots once for all
+/// topologies, ready states and module builds of a kernel.
+class CheckpointBuilder {
+ public:
+  CheckpointBuilder(LabContext& lab, LiveCluster& live, CaseEvidence& evidence, CheckpointStore& store)
+      : lab_(lab), live_cluster_(live), evidence_(evidence), store_(store) {}
+  /// Destroys the cluster, which may refer to this object's kernels.
+  ~CheckpointBuilder() { live_cluster_.destroy_cluster(); }
+  CheckpointBuilder(const CheckpointBuilder&) = delete;
+  CheckpointBuilder& operator=(const CheckpointBuilder&) = delete;
+
+  /// Brings a cluster to the state in which the case starts, saves it and completes `writer`. Throws if that
+  /// fails or if a kernel reports a problem. A failure that would also have failed the case on booted nodes
+  /// is added to the evidence.
+  void build(const CaseSpec& spec, const nlohmann::json& inputs, CheckpointStore::Writer& writer);
+
+ private:
+  using Writers = std::map<int, CheckpointStore::Writer>;
+
+  /// Fills bases_. Waits for the bases that other labs are creating.
+  void find_or_make_bases(const ClusterPlan& plan);
+  /// Boots the nodes that have a writer, without modules and disks, and saves each as a base.
+  void make_bases(const ClusterPlan& plan, const std::map<int, nlohmann::json>& inputs, Writers& writers);
+  /// Creates the cluster and starts its nodes from bases_. If the bases are unusable, removes them and
+  /// creates a cluster whose nodes are off and will boot.
+  void create_cluster_from_bases(ClusterPlan plan);
+  void remove_bases();
+  /// Records an error that would also have failed the case if the case had booted its nodes.
+  void record_failure_of_case(const Error& error);
+  /// Runs `work`. If it throws, calls record_failure_of_case() and rethrows.
+  void run_as_part_of_case(const std::function<void()>& work);
+  void expect_power_off();
+  /// Throws if a kernel has logged a report, or if console lines were lost that might have had one.
+  void fail_if_kernel_reported() const;
+  void complete(CheckpointStore::Writer& writer, nlohmann::json info, TimePoint begun);
+
+  LabContext& lab_;
+  LiveCluster& live_cluster_;
+  CaseEvidence& evidence_;
+  CheckpointStore& store_;
+  std::map<int, CheckpointStore::Found> bases_;         ///< by node number
+  std::map<int, KernelBuild> kernels_without_modules_;  ///< for the cluster of make_bases(), by node number
+};
+
+/// Returns whether the kernel is the cause of `error`, which was thrown while nodes were being restored. A
+/// QEMU that cannot load a damaged checkpoint exits without a known cause, which is not a kernel failure.
+/// `position` is that of `events` before the restore.
+bool kernel_failed_after_restore(const Error& error, const CaseEvidence& evidence, const EventLog& events,
+                                 size_t position);
+
+}  // namespace o2lab
