@@ -419,6 +419,7 @@ user() {
     >"$tmp/user.out" 2>"$tmp/user.err" || code=$?
   cp "$tmp/user.err" "$results.err" 2>/dev/null || true
   check_exit_code 'an ordinary user runs a case' 0 "$code"
+  from_checkpoint 'ordinary user: the case is restored from a checkpoint' yes
   # libvirt creates a token there for any caller, so the directory is not a leftover of the lab.
   rm -rf "$rt/user/libvirt"
   rmdir "$rt/user" || true
