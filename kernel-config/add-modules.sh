@@ -96,6 +96,9 @@ write_image() {
 run_logged "cannot read $kernel/modules.erofs" extract_modules
 for module; do
   if list_module_files "$work" "$module" >/dev/null; then continue; fi
+  if jq -e --arg directory "fs/$module" 'any(.deferred[]?; . == $directory)' "$kernel/build.json" >/dev/null; then
+    die "this kernel was built without the module $module: run make kernel" 4
+  fi
   [[ $flavour == stock ]] ||
     die "the kernel $flavour was built without the module $module: use the kernel stock, or request its option with \`# Config: CONFIG_NAME=m\`" 4
   [[ -f $debian/lib/modules/$release/modules.dep ]] ||

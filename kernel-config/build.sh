@@ -10,7 +10,7 @@ PATH=$PATH:/usr/sbin:/sbin
 
 unset CDPATH
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
-for library in common debian source series fixes config compile probe result stock prefixes modules; do
+for library in common debian source series fixes config compile probe result stock minimal prefixes modules; do
   # shellcheck source=/dev/null
   . "$here/lib/$library.sh"
 done
@@ -150,6 +150,7 @@ main() {
       ;;
   esac
   hash=$(build_cache_key)
+  select_minimal_build
   out=$cache/$flavour-$hash
   if [[ $mode == config || ! -f $out/build.json ]]; then build "$out"; fi
   link_kernel_dir "$out" "${KERNEL_LINK:-$flavour}"

@@ -31,6 +31,7 @@ build_modules_variant() {
     if ((${#all[@]})); then require_swappable_patches "${all[@]}"; fi
     if ((${#extra[@]})); then require_only_module_changes "${extra[@]}"; fi
     hash=$(build_cache_key)
+    select_minimal_build
     full=$cache/$flavour-$hash
     if [[ ! -f $full/build.json ]]; then build "$full"; fi
     vmlinux_from=$full
@@ -41,6 +42,7 @@ build_modules_variant() {
     hash=$(build_cache_key)
   elif ((${#chosen[@]} < ${#all[@]} || ${#extra[@]})); then
     set_prefix_cache_key "${all[@]:end}"
+    select_minimal_build
   fi
   if [[ ! -f $cache/$flavour-$hash/build.json ]]; then build "$cache/$flavour-$hash"; fi
   link_kernel_dir "$cache/$flavour-$hash" "$KERNEL_LINK"

@@ -87,7 +87,7 @@ print_build_json() { # DIR
   jq -n --arg flavour "$flavour" --arg hash "$hash" --arg release "$release" \
     --arg kind "$source_kind" --arg path "$source_path" --arg base "$source_base" --arg version "$source_version" \
     --argjson memory_mib "$(min_memory_mib)" --arg recorded "$recorded_version" --arg series "$series_file" --arg compiler "$compiler" \
-    --slurpfile patch_list <(patches_json) --arg without "${WITHOUT:-}" --arg not_built "${not_built:-}" \
+    --slurpfile patch_list <(patches_json) --arg without "${WITHOUT:-}" --arg not_built "${not_built:-}" --arg deferred "$deferred_dir" \
     --argjson parts "$(list_fully_applied_parts | jq -R . | jq -s .)" \
     --argjson found_parts "$(parts_in_source "$src" | jq -R . | jq -s .)" \
     --argjson missing_fixes "$(list_missing_fixes | jq -R . | jq -s .)" \
@@ -100,7 +100,8 @@ print_build_json() { # DIR
     '$patch_list[0] as $patches |
     {$flavour, $hash, $release, $memory_mib, source: {$kind, $path, $base, $version, $recorded}, $series, $patches, $parts,
       without: ([$without | scan("\\S+")] - [$patches[] | select(.origin == "fixes").name | split("-")[0]]),
-      not_built: [$not_built | scan("\\S+")], $found_parts, $missing_fixes, $fragments, $compiler, $modules}'
+      not_built: [$not_built | scan("\\S+")], $found_parts, $missing_fixes, $fragments, $compiler, $modules} +
+    if $deferred == "" then {} else {deferred: [$deferred]} end'
 }
 
 # patches_json: prints the name, checksum and origin (fixes, membership, planted or other) of each patch in patches[] as JSON. The

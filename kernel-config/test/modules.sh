@@ -65,6 +65,26 @@ test_whole_and_files() {
   expect_same files "$(diff -r "$repo/files/kernel" "$repo/new/kernel" 2>&1)" ''
 }
 
+test_edit_of_a_module_in_a_tree() {
+  new_repo edit_of_a_module_in_a_tree
+  touch "$tree/fs/ocfs2/old.h"
+  run KERNEL_SRC="$tree"
+  local copy
+  copy=$(echo "$repo"/cache/o2lab/kernel/work/lab-tree-*/src)
+  echo 'int edited;' >>"$tree/fs/ocfs2/super.c"
+  mv "$tree"/fs/{ocfs2/old.h,dlm/new.h}
+  # The build must not look at this file, because the tree has not changed outside the modules.
+  touch "$copy/kernel/stray.c"
+  run KERNEL_SRC="$tree"
+  expect_same 'differences of the work copy' "$(diff -rq "$tree" "$copy")" "Only in $copy/kernel: stray.c"
+  expect_same 'in the module' "$(nm "$(kernel_dir_of lab)/modules/fs/ocfs2/ocfs2.ko" | grep -cw edited)" 1
+  expect_same 'configuration stages' "$(count_of ': config ')" 0
+  touch "$tree/fs/ocfs2/Kconfig"
+  run KERNEL_SRC="$tree"
+  expect_same 'configuration stages after a change of Kconfig' "$(count_of ': config ')" 1
+  expect_same 'differences after a change of Kconfig' "$(diff -rq "$tree" "$copy")" ''
+}
+
 test_build_folder_within_a_tree() {
   new_repo build_folder_within_a_tree
   mkdir "$tree/out"

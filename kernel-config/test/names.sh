@@ -33,6 +33,27 @@ test_debian_is_unpatched_whatever_is_set() {
   expect_output "KERNEL=debian-5.10: no such version of Debian's kernel; known: 6.12 6.1"
 }
 
+test_minimal_build_defers_gfs2_only_for_fixes() {
+  new_repo minimal_build
+  echo 'int gfs2;' >"$tree/fs/gfs2/main.c"
+  two_fixes
+  edited_copy
+  echo 'int fixed;' >>"$repo/new/fs/gfs2/main.c"
+  add_patch 03-gfs2.patch
+  fake_stock
+  local json=$repo/build/kernel/stock/build.json
+  run KERNEL=stock KERNEL_SRC=6.1 O2LAB_MINIMAL=yes
+  expect_same 'deferred for a patch of the series' "$(jq -c .deferred "$json")" null
+  sed -i '$d' "$repo/kernel-config/patches/series"
+  mv "$repo"/kernel-config/{patches,fixes}/03-gfs2.patch
+  echo 03-gfs2.patch >>"$repo/kernel-config/fixes/series"
+  run KERNEL=stock KERNEL_SRC=6.1 O2LAB_MINIMAL=yes
+  expect_same 'deferred for a fix' "$(jq -c .deferred "$json")" '["fs/gfs2"]'
+  run KERNEL=stock KERNEL_SRC=6.1
+  run KERNEL=stock KERNEL_SRC=6.1 O2LAB_MINIMAL=yes
+  expect_same 'deferred after a complete build' "$(jq -c .deferred "$json")" null
+}
+
 test_debian_as_the_base_of_a_series() {
   new_repo debian_as_base
   two_fixes
