@@ -8,6 +8,14 @@ pkg_check_modules(NBDKIT REQUIRED IMPORTED_TARGET nbdkit)
 
 add_library(o2lab_filter MODULE filter.cc control.cc gate.cc request_log.cc ../src/disk/disk_rule.cc ../src/disk/disk_rules.cc ../src/disk/write_cache.cc
                                 ../src/base/clock.cc ../src/base/clock_stop.cc ../src/base/lab_clock.cc ../src/base/error.cc ../src/base/fd.cc)
+# One translation unit reads the headers once. Its paths are relative, so that ccache can serve another checkout.
+if(O2LAB_TOGETHER)
+  get_target_property(sources o2lab_filter SOURCES)
+  list(TRANSFORM sources REPLACE "(.+)" "#include \"\\1\"\n")
+  list(JOIN sources "" text)
+  file(CONFIGURE OUTPUT together.cc CONTENT "${text}")
+  set_target_properties(o2lab_filter PROPERTIES SOURCES ${CMAKE_CURRENT_BINARY_DIR}/together.cc)
+endif()
 # A filter loads only into the nbdkit version that it was compiled for, so a new version must force a rebuild. Timestamps do not
 # work, because updated headers may be older than the objects. NBDKIT_VERSION does not work, because it is cached.
 execute_process(COMMAND ${PKG_CONFIG_EXECUTABLE} --modversion nbdkit OUTPUT_VARIABLE version OUTPUT_STRIP_TRAILING_WHITESPACE)
