@@ -65,7 +65,8 @@ set_source_files_properties(src/cli/args.cc PROPERTIES COMPILE_DEFINITIONS O2LAB
 
 # clang can compile the inline functions and templates of a precompiled header into one object file, instead of into each that
 # uses them. That object also has the unused functions of the libraries, and is known to link only with those of Debian 12.
-if(O2LAB_PCH AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 15)
+cmake_host_system_information(RESULT RELEASE QUERY DISTRIB_VERSION_CODENAME)
+if(O2LAB_PCH AND RELEASE STREQUAL "bookworm" AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 15)
   set_source_files_properties(${CMAKE_BINARY_DIR}/CMakeFiles/o2lab_core.dir/cmake_pch.hxx.cxx PROPERTIES COMPILE_OPTIONS -fpch-codegen)
   set_source_files_properties(src/caseapi/precompiled.cc PROPERTIES COMPILE_OPTIONS "-Xclang;-building-pch-with-obj")
 endif()
