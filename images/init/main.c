@@ -27,10 +27,17 @@
 
 #define SSHD_TIMEOUT_MS 30000
 
-static void set_up_modules(void) {
-  mount_modules();
+/* Returns 0, or -1 if the modules are unavailable. */
+static int set_up_modules(void) {
+  const int mounted = mount_modules();
   make_device_nodes();
   make_loop_devices();
+  return mounted;
+}
+
+static void log_sshd_timeout(void) {
+  log_message("not ready: the SSH server is not listening on port 22 after %d s; see /run/sshd.log",
+              SSHD_TIMEOUT_MS / 1000);
 }
 
 /* Completes the boot of a node that the runner has saved as a base checkpoint. Such a node boots with an
@@ -38,11 +45,15 @@ static void set_up_modules(void) {
 static void attach_disks_after_restore(int intercepted, int uevents) {
   wait_for_first_restore(intercepted);
   const double start_time = uptime_seconds();
-  rebind_modules_disk();
-  set_up_modules();
+  if (rebind_modules_disk() != 0 || set_up_modules() != 0) {
+    log_message("not ready: cannot attach the modules disk after the checkpoint restore");
+    return;
+  }
   scan_scsi_hosts();
   if (wait_for_sshd_and_disks(-1, uevents, SSHD_TIMEOUT_MS) == 0) {
     log_ready_after_restore(start_time);
+  } else {
+    log_sshd_timeout();
   }
 }
 
@@ -80,8 +91,7 @@ static void boot(void) {
   if (ready == 0) {
     log_message("ready node=%d boot=%.3f", args.node, uptime_seconds());
   } else {
-    log_message("not ready: the SSH server is not listening on port 22 after %d s; see /run/sshd.log",
-                SSHD_TIMEOUT_MS / 1000);
+    log_sshd_timeout();
   }
   if (intercepted >= 0) {
     attach_disks_after_restore(intercepted, uevents);

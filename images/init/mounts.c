@@ -115,19 +115,23 @@ int is_modules_disk_empty(void) {
   return read_text(MODULES_DISK_SYSFS "/size", sectors, sizeof(sectors)) > 0 && strcmp(sectors, "0") == 0;
 }
 
-void rebind_modules_disk(void) {
+int rebind_modules_disk(void) {
   char target[256] = "";
   const char* slash =
       readlink(MODULES_DISK_SYSFS "/device", target, sizeof(target) - 1) > 0 ? strrchr(target, '/') : NULL;
   if (slash == NULL || write_kernel_attribute(VIRTIO_BLK_DRIVER "/unbind", slash + 1) != 0 ||
       write_kernel_attribute(VIRTIO_BLK_DRIVER "/bind", slash + 1) != 0) {
     log_message("cannot rebind %s: %s", MODULES_DISK, strerror(errno));
+    return -1;
   }
+  return 0;
 }
 
-void mount_modules(void) {
+int mount_modules(void) {
   if (mount(MODULES_DISK, MODULES_DIR, "erofs", MS_RDONLY, NULL) != 0) {
     log_message("kernel modules are unavailable: cannot mount %s on %s: %s", MODULES_DISK, MODULES_DIR,
                 strerror(errno));
+    return -1;
   }
+  return 0;
 }

@@ -15,8 +15,9 @@ void mount_remaining_filesystems(void);
 /* Returns nonzero if the modules disk, the second virtio disk, exists and has a size of 0. */
 int is_modules_disk_empty(void);
 
-/* Makes the kernel probe the modules disk again, after the host has replaced it. */
-void rebind_modules_disk(void);
+/* Makes the kernel probe the modules disk again, after the host has replaced it. Returns 0, or logs the
+ * error and returns -1. */
+int rebind_modules_disk(void);
 
-/* Mounts the modules disk on /lib/modules. */
-void mount_modules(void);
+/* Mounts the modules disk on /lib/modules. Returns 0, or logs the error and returns -1. */
+int mount_modules(void);
