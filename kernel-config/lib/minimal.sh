@@ -15,12 +15,12 @@ select_minimal_build() {
   if [[ -z ${O2LAB_MINIMAL:-} || $flavour != stock || -f $cache/$flavour-$hash/build.json ]]; then return; fi
   if [[ $mode == modules && ${#patches[@]} == 0 ]]; then
     uses_debian_modules=yes
+    hash=$(short_sha256 <<<"$hash Debian's modules")
   elif [[ -z $vmlinux_from ]] && changes_gfs2 "${patches[@]:0:fixes_end}" && ! changes_gfs2 "${patches[@]:fixes_end}"; then
     deferred_dir=fs/gfs2
-  else
-    return 0
+    # o2lab completes the kernel from the series file in its build.json, so that file must not be another checkout's.
+    hash=$(short_sha256 <<<"$hash deferred $series_file")
   fi
-  hash=$(short_sha256 <<<"$hash minimal")
 }
 
 changes_gfs2() { (($#)) && [[ $'\n'$(touched_paths "$@") == *$'\n'fs/gfs2/* ]]; } # PATCH...

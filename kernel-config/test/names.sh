@@ -49,6 +49,9 @@ test_minimal_build_defers_gfs2_only_for_fixes() {
   echo 03-gfs2.patch >>"$repo/kernel-config/fixes/series"
   run KERNEL=stock KERNEL_SRC=6.1 O2LAB_MINIMAL=yes
   expect_same 'deferred for a fix' "$(jq -c .deferred "$json")" '["fs/gfs2"]'
+  cp -r "$repo/kernel-config/patches" "$repo/copy"
+  run KERNEL=stock KERNEL_SRC=6.1 O2LAB_MINIMAL=yes SERIES="$repo/copy/series"
+  expect_same 'deferred and series for a copy of the series' "$(jq -r '"\(.deferred[]) \(.series)"' "$json")" "fs/gfs2 $repo/copy/series"
   run KERNEL=stock KERNEL_SRC=6.1
   run KERNEL=stock KERNEL_SRC=6.1 O2LAB_MINIMAL=yes
   expect_same 'deferred after a complete build' "$(jq -c .deferred "$json")" null
