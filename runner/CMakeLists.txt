@@ -65,8 +65,10 @@ set_source_files_properties(src/cli/args.cc PROPERTIES COMPILE_DEFINITIONS O2LAB
 
 # clang can compile the inline functions and templates of a precompiled header into one object file, instead of into each that
 # uses them. That object also has the unused functions of the libraries, and is known to link only with those of Debian 12.
+set(CASE_API_PCH "")
 cmake_host_system_information(RESULT RELEASE QUERY DISTRIB_VERSION_CODENAME)
 if(O2LAB_PCH AND RELEASE STREQUAL "bookworm" AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 15)
+  set(CASE_API_PCH <caseapi/precompiled.h>)
   set_source_files_properties(${CMAKE_BINARY_DIR}/CMakeFiles/o2lab_core.dir/cmake_pch.hxx.cxx PROPERTIES COMPILE_OPTIONS -fpch-codegen)
   set_source_files_properties(src/caseapi/precompiled.cc PROPERTIES COMPILE_OPTIONS "-Xclang;-building-pch-with-obj")
 endif()
@@ -159,8 +161,7 @@ target_link_libraries(o2work PRIVATE Threads::Threads)
 if(O2LAB_PCH)
   include(pch.cmake)
   checked_precompile_headers(o2lab_busy <base/precompiled.h>)
-  checked_precompile_headers(o2lab_core <base/precompiled.h> <gtest/gtest.h>
-                             "$<$<CXX_COMPILER_ID:Clang>:<caseapi/precompiled.h$<ANGLE-R>>")
+  checked_precompile_headers(o2lab_core <base/precompiled.h> <gtest/gtest.h> ${CASE_API_PCH})
   # CMake would name the header by its absolute path, which keeps ccache from serving another checkout.
   if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
     set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -include-pch <PCH_FILE>)
