@@ -7,6 +7,9 @@ set_compile_environment() {
   # ccache makes paths below the work tree relative, so that all work trees, flavours and home directories share cache entries.
   export CCACHE_BASEDIR=$work CCACHE_NOHASHDIR=1
   export CCACHE_COMPILERCHECK=content
+  # Skips the preprocessor run after a cache miss, which takes 15 to 25 % of an object's compile time. ccache then hashes the
+  # headers after the compiler has read them. That is safe here, because nobody edits the work copy.
+  export CCACHE_DEPEND=true
   export KBUILD_BUILD_TIMESTAMP='Thu Jan  1 00:00:00 UTC 1970'
   export KBUILD_BUILD_VERSION=1 KBUILD_BUILD_USER=o2lab KBUILD_BUILD_HOST=o2lab
   export LC_ALL=C
