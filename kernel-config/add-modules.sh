@@ -96,14 +96,15 @@ write_image() {
 run_logged "cannot read $kernel/modules.erofs" extract_modules
 for module; do
   if list_module_files "$work" "$module" >/dev/null; then continue; fi
-  if jq -e --arg directory "fs/$module" 'any(.deferred[]?; . == $directory)' "$kernel/build.json" >/dev/null; then
-    die "this kernel was built without the module $module: run make kernel" 4
-  fi
   [[ $flavour == stock ]] ||
     die "the kernel $flavour was built without the module $module: use the kernel stock, or request its option with \`# Config: CONFIG_NAME=m\`" 4
   [[ -f $debian/lib/modules/$release/modules.dep ]] ||
     die "$debian: Debian's modules are not in the cache: remove $kernel, and build the kernel again"
   list_module_files "$debian" "$module" >"$work/files" || die_of_unknown_module "$module"
+  # Debian's version of a deferred module lacks the fixes that build.json lists.
+  if grep -qFf <(jq -r '"kernel/\(.deferred[]?)/"' "$kernel/build.json") "$work/files"; then
+    die "this kernel was built without the module $module: run make kernel" 4
+  fi
   cat "$work/files" >>"$work/needed"
   awk -v name="${module//-/_}" '{ file = $0; sub(".*/", "", file); sub(/\.ko.*/, "", file); gsub("-", "_", file) } file == name' \
     "$work/files" >>"$work/named"

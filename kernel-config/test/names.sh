@@ -57,6 +57,26 @@ test_minimal_build_defers_gfs2_only_for_fixes() {
   expect_same 'deferred after a complete build' "$(jq -c .deferred "$json")" null
 }
 
+# shellcheck disable=SC2016 # expanded by the inner shells
+test_incomplete_vmlinux_is_not_kept() {
+  new_repo incomplete_vmlinux
+  echo 'head -c "$BYTES" /bin/sh' >"$tree/scripts/extract-vmlinux"
+  extract() { # BYTES
+    code=0
+    mkdir -p "$repo/log"
+    out=$(BYTES=$1 debian=$repo work=$repo cache=$repo pristine=$tree release=1 bash -euc \
+      '. "$0/lib/common.sh"; . "$0/lib/stock.sh"; extract_stock_vmlinux' "$here" 2>&1) || code=$?
+  }
+  local bytes
+  for bytes in 0 50000; do
+    extract "$bytes"
+    expect_code 3
+    expect_same "files after $bytes bytes" "$(find "$repo" -maxdepth 1 -name 'vmlinux*')" ''
+  done
+  extract 1G
+  expect_same 'complete vmlinux' "$(cmp /bin/sh "$repo/vmlinux" 2>&1)" ''
+}
+
 test_debian_as_the_base_of_a_series() {
   new_repo debian_as_base
   two_fixes
