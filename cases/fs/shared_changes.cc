@@ -87,7 +87,9 @@ LAB_CASE(
        {"moved directory", "mkdir -p a/d b; >a/d/f", "mv a/d b", "may stat a/d/f; ls b/d; stat -c %h a b",
         "no f 2 3"},
        {"directory made anew", "mkdir d; >d/old", "rm -r d; mkdir d; >d/new", "ls d", "new"},
-       {"indexed directory", "touch $(seq -f %040g 50)", "touch $(seq -f %040g 600); rm *[1-8]",
+       // Most names are hard links, which fill the index at a fraction of the cost of new files.
+       {"indexed directory", "touch $(seq -f %040g 50)",
+        "touch $(seq -f %040g 60); mapfile -t links < <(seq -f 'flink %040g' 61 600); io $(printf %040d 60) \"${links[@]}\"; rm *[1-8]",
         "ls | wc -l; ls $(seq -f %040g 600) 2>/dev/null | wc -l", "120 120"},
        {"last name of a directory", "mkdir d; touch $(seq -f d/%0200g 40)", "rm d/*[0-3]?",
         "may rmdir d; ls d | wc -l", "no 1"},

@@ -31,10 +31,13 @@ LAB_CASE(
   const auto wait_for_usage = [&](int kib) {
     for (Node* node : lab.nodes())
       // Each node publishes its usage through the global quota file every ten seconds.
-      lab.wait_until(fmt::format("{} to count {} KiB for the user", node->name(), kib), 60s, [&] {
-        const std::string seen = node->sh("repquota -nu /mnt | awk '$1 == \"#1001\" { print $3 }'");
-        return PredicateResult{seen == fmt::format("{}\n", kib), seen};
-      });
+      lab.hub().wait(
+          fmt::format("{} to count {} KiB for the user", node->name(), kib), Deadline::in(60s),
+          [&] {
+            const std::string seen = node->sh("repquota -nu /mnt | awk '$1 == \"#1001\" { print $3 }'");
+            return PredicateResult{seen == fmt::format("{}\n", kib), seen};
+          },
+          2s, WaitHub::Ask::polled);
   };
   for (Node* node : lab.nodes()) EXPECT_EQ(write_as_user(*node, node->name(), 2048), "");
   wait_for_usage(4096);
