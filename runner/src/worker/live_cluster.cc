@@ -7,6 +7,7 @@
 
 #include "base/process.h"
 #include "judge/death.h"
+#include "kernel/kernel_ref.h"
 #include "report/setup_text.h"
 #include "stack/stack.h"
 
@@ -24,6 +25,17 @@ void save_coverage(Cluster& cluster, const fs::path& case_dir) {
       "set -e; to=$(mktemp -d); cd /sys/kernel/debug/gcov; find . -name '*.gcda' -path '*/fs/ocfs2/*' | while read -r one; do mkdir -p $to/${one%/*}; cat $one > $to/$one; done; tar -czf - -C $to .; rm -rf $to";
   on_each(cluster.running_nodes(), [&](Node& node) {
     write_file(case_dir / fmt::format("coverage-{}.tar.gz", node.name()), node.sh(kGather, 60s));
+  });
+}
+
+/// On the kernel variant block-coverage, saves the basic blocks that each running node has executed as
+/// blocks-nodeN.txt in `case_dir` (lab/choose-cases.sh reads them). Does nothing on other kernels.
+void save_block_coverage(Cluster& cluster, const fs::path& case_dir) {
+  if (KernelRef(cluster.plan().kernel->flavour).variant() != "block-coverage") return;
+  // The file is missing on a node that has not loaded the modules, or that runs another kernel.
+  constexpr const char* kRead = "f=/sys/kernel/debug/ocfs2_blocks; if [ -e $f ]; then cat $f; fi";
+  on_each(cluster.running_nodes(), [&](Node& node) {
+    write_file(case_dir / fmt::format("blocks-{}.txt", node.name()), node.sh(kRead, 60s));
   });
 }
 
@@ -132,6 +144,7 @@ void LiveCluster::power_off() {
   try {
     cluster_->heal();
     save_coverage(*cluster_, cluster_->plan().log_dir);
+    save_block_coverage(*cluster_, cluster_->plan().log_dir);
   } catch (const Error& error) {
     lab_.record_error(error, evidence_.record);
   }
