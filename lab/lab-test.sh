@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # `make lab-test` and `make smoke`: builds the additional kernels and images that the cases need, and runs the cases. In this
-# project's own CI (O2LAB_CI, set by .ci/run), the tests of the lab itself follow.
+# project's own CI (O2LAB_CI, set by .ci/run), all standard cases run, and the tests of the lab itself follow.
 # Usage: lab-test.sh lab-test|smoke KERNEL STACK FS LABS PATTERN_COUNT [ARGUMENT of `o2lab run`…]
 # The Makefile describes KERNEL, STACK, FS and LABS. PATTERN_COUNT is the number of case patterns that the user has set in CASES.
 set -euo pipefail
@@ -27,9 +27,9 @@ needs_unpatched_kernel() { [[ -z $stack && $kernel != debian* && ${SERIES:-} != 
 # may_select FILTER ARGUMENT…: fails if the arguments select no case for which the jq FILTER is true. `o2lab list` refuses most
 # options of `o2lab run`, and scripts. Any case may then be selected.
 may_select() {
-  local cases
-  [[ $target == smoke ]] || ((pattern_count > 0)) || return 0
-  if ! cases=$("$o2lab" list --json --selection "${target/lab-test/all}" "${@:2}" 2>/dev/null); then
+  local cases selection=$target
+  if [[ $target == lab-test && -n $stack${O2LAB_CI:-} ]] || ((pattern_count > 0)); then selection=${target/lab-test/all}; fi
+  if ! cases=$("$o2lab" list --json --selection "$selection" "${@:2}" 2>/dev/null); then
     [[ $target != smoke ]] || ((pattern_count > 0))
     return
   fi
@@ -63,6 +63,7 @@ if [[ -n $stack ]]; then
   limit=10800
 fi
 
+if is_full_ci_run; then options+=(--selection standard); fi
 # CI builds everything that the cases need on the default kernel, so a skipped case there is an error. Other kernels may lack
 # features that some cases need.
 if is_full_ci_run && [[ $kernel == stock && -z ${KERNEL_SRC:-}${SERIES:-} ]]; then options+=(--no-skips); fi

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Updates cases/times.tsv from finished runs. A case gets the median of its results; other cases keep their lines. Only results on the
 # default configuration count: the kernel stock, the topology kernel-defaults, TCG, --clock auto, and a single attempt.
-# Usage: lab/record-times.sh RUN_DIRECTORY…      for example after `make lab-test ARGS='--accel tcg'` on an otherwise idle host
+# Usage: lab/record-times.sh RUN_DIRECTORY…      for example after `make lab-test ARGS='--selection standard --accel tcg'` on an idle host
 set -euo pipefail
 export LC_ALL=C
 
@@ -35,4 +35,4 @@ trap 'rm -f "$table.new"' EXIT
   { printf '%s\n' "$rows" && { grep -sv '^#' "$table" || true; }; } | sort -s -u -k1,1
 } >"$table.new"
 mv "$table.new" "$table"
-echo "$table: recorded $(wc -l <<<"$rows") cases"
+echo "$table: recorded $(wc -l <<<"$rows") cases; now run lab/choose-cases.sh"

@@ -63,7 +63,7 @@ build() {
     elif [[ $kernel != debian* && ${SERIES:-} != none ]]; then
       "$root/kernel-config/variant.sh" "$kernel@none" || finish $?
     fi
-    if [[ $leg != *:lab-test ]]; then "$root/images/build.sh" stack || finish $?; fi
+    if [[ $leg != *:lab-test && $leg != *:standard ]]; then "$root/images/build.sh" stack || finish $?; fi
   done
   O2LAB=$root/build/runner/o2lab "$night_script" plan "$root/night" "$shards" "${patterns[@]}" || finish $?
   pack build.tar.zst --dereference build night

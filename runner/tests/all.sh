@@ -32,6 +32,7 @@ run_step 'unit tests with sanitizers' 900 ABRT build/asan/o2lab_test --gtest_bri
 O2LAB=$root/$o2lab run_step 'command line tests' 600 TERM runner/tests/cli_test.sh
 O2LAB=$root/$o2lab run_step 'tests of the help' 120 TERM runner/tests/help_test.sh
 O2LAB=$root/$o2lab run_step 'tests of the manual' 300 TERM runner/tests/docs_test.sh
+O2LAB=$root/$o2lab run_step 'tests of the selection' 120 TERM runner/tests/selection_test.sh
 run_step 'script tests' 120 TERM runner/tests/scripts_test.sh
 run_step 'nightly launcher tests' 600 TERM runner/tests/nightly_test.sh
 run_step 'tests of the host checks' 120 TERM runner/tests/host_checks_test.sh

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Runs cases on kernels with an injected defect (kernel-config/planted/). Each defect must make its case fail, and both the
 # verdict and the HTML report must describe the defect. Takes about a minute per defect. KEEP=1 keeps the run directories.
-# Usage: O2LAB=build/o2lab runner/tests/planted_test.sh [--list | DEFECT…]
+# Usage: O2LAB=build/o2lab runner/tests/planted_test.sh [--list | --cases | DEFECT…]      --cases lists each defect with its case
 set -euo pipefail
 
 # shellcheck source=runner/tests/lib.sh
@@ -57,10 +57,10 @@ gfs2-journal-forgotten Workload.KillOfOneOfThree/dlm_gfs2: the journals of slots
 gfs2-stale-pages Workload.QuietRunIsConsistent/dlm_gfs2: stale read|lost acknowledged write
 '
 
-if [[ ${1:-} == --list ]]; then
-  awk 'NF { print $1 }' <<<"$wanted"
-  exit
-fi
+case ${1:-} in
+  --list) awk 'NF { print $1 }' <<<"$wanted" && exit ;;
+  --cases) awk -F '[ :]' 'NF { print $1, $2 }' <<<"$wanted" && exit ;;
+esac
 
 # html_report_contains RUN TEXT: loads the HTML report in headless Chromium. Checks that its script runs without errors, and that the report
 # has the text and a "First problem" section.

@@ -122,6 +122,11 @@ void reject_gtest_selection(const char* command) {
          given);
 }
 
+bool gtest_filter_names_cases() {
+  const std::string& filter = testing::GTEST_FLAG(filter);
+  return filter.substr(0, filter.find('-')).find_first_not_of("*:") != std::string::npos;
+}
+
 bool wants_gtest_output(const std::vector<std::string>& args) {
   for (char** variable = environ; *variable != nullptr; ++variable)
     if (const std::string_view text = *variable;

@@ -30,6 +30,9 @@ Shard gtest_shard();
 /// --gtest_filter. The subcommand named `command` ignores that selection, so it would run the wrong cases.
 void reject_gtest_selection(const char* command);
 
+/// Returns true if --gtest_filter or GTEST_FILTER names cases to run, and not only cases to exclude.
+bool gtest_filter_names_cases();
+
 /// Returns true if GoogleTest's own progress output should be printed on stdout. o2lab reports each case on
 /// stderr already, so a terminal or a log of both streams gets that output only if `args` has a --gtest_
 /// flag, or if a GTEST_ variable other than those for sharding is set.

@@ -36,18 +36,21 @@ static int run_list(const ListOptions& options) {
     if (!is_case_selected(options, one)) continue;
     const std::string name = one.full_name();
     const auto known = last.find(name);
+    const bool is_omitted =
+        one.spec.selection == Selection::ci && options.omitted_from_lab_test.contains(name);
+    const char* selection = is_omitted ? "standard" : name_of(one.spec.selection);
     nlohmann::ordered_json entry{{"name", name},
                                  {"family", one.spec.suite},
                                  {"nodes", one.spec.nodes},
                                  {"guards", one.spec.guards},
-                                 {"selection", name_of(one.spec.selection)}};
+                                 {"selection", selection}};
     if (!one.spec.flavour.empty()) entry["kernel"] = one.spec.flavour;
     for (const auto& [node, kernel] : one.spec.kernels) entry["kernels"][std::to_string(node)] = kernel;
     if (!one.spec.part.empty()) entry["part"] = one.spec.part;
     if (known != last.end()) entry["last_seconds"] = to_seconds(known->second);
     out.push_back(entry);
-    rows.push_back({name, one.spec.nodes, name_of(one.spec.selection),
-                    known == last.end() ? "-" : human(known->second), one.spec.guards});
+    rows.push_back(
+        {name, one.spec.nodes, selection, known == last.end() ? "-" : human(known->second), one.spec.guards});
   }
   if (out.empty()) reject_unknown_patterns(options.patterns);
   if (options.json) {
@@ -72,13 +75,14 @@ int list_command(Args& args) {
   options.selection = "all";
   args.add("--selection", options.selection,
            "List only the cases that `o2lab run` runs with this --selection")
-      .one_of({"smoke", "lab-test", "all", "nightly"})
+      .one_of({"smoke", "lab-test", "standard", "all", "nightly"})
       .shows_default();
   args.add_flag("--json", options.json, "Print JSON");
   args.set_help_footer(
       "A terminal gets a table. A pipe or a file gets one line for each case, without a header.");
   if (!args.parse()) return 0;
   load_cases();
+  options.omitted_from_lab_test = cases_omitted_from_lab_test(repository_root());
   expand_suite_names(options.patterns);
   select_cases_by_cluster_stack(options, "");
   return run_list(options);

@@ -8,12 +8,15 @@
 #include "base/error.h"
 #include "base/installed.h"
 #include "base/pattern.h"
+#include "base/strings.h"
+#include "base/user_text.h"
 #include "caseapi/case_stacks.h"
 #include "caseapi/case_storage.h"
 #include "caseapi/servers.h"
 #include "cli/case_names.h"
 #include "cli/case_requirements.h"
 #include "cli/command.h"
+#include "cli/gtest_flags.h"
 #include "cli/inputs.h"
 #include "kernel/builds.h"
 #include "kernel/kernel_ref.h"
@@ -50,6 +53,23 @@ bool is_smoke_case(std::string_view name) {
 }
 
 }  // namespace
+
+std::set<std::string> cases_omitted_from_lab_test(const fs::path& repository) {
+  const fs::path file = repository / "cases/selection/lab-test.tsv";
+  std::set<std::string> omitted;
+  if (std::error_code error; !fs::exists(file, error)) return omitted;
+  int number = 0;
+  for (const std::string& line : split_lines(read_user_text_file(file))) {
+    ++number;
+    const std::vector<std::string> words = split_words(line);
+    if (words.empty() || words[0].starts_with('#')) continue;
+    if (words.size() < 2 || (words[1] != "lab-test" && words[1] != "standard"))
+      fail(ErrorKind::input, "{}:{}: expected CASE, then lab-test or standard: correct or remove the line",
+           file.native(), number);
+    if (words[1] == "standard") omitted.insert(words[0]);
+  }
+  return omitted;
+}
 
 void reject_unknown_patterns(const std::vector<std::string>& patterns) {
   for (const std::string& pattern : patterns)
@@ -89,7 +109,9 @@ bool is_case_selected(const CaseChoice& choice, const RegisteredCase& one) {
   const std::string name = one.full_name();
   const auto& patterns = choice.patterns;
   if (std::find(patterns.begin(), patterns.end(), name) != patterns.end()) return true;
-  if (choice.selection == "lab-test" && one.spec.selection == Selection::nightly) return false;
+  if (choice.excludes_nightly_cases() && one.spec.selection == Selection::nightly) return false;
+  if (choice.selection == "lab-test" && patterns.empty() && choice.omitted_from_lab_test.contains(name))
+    return false;
   if (choice.selection == "smoke" && !is_smoke_case(name)) return false;
   return patterns.empty() || std::any_of(patterns.begin(), patterns.end(), [&](const std::string& pattern) {
            return wildcard_matches(pattern, name);
@@ -171,7 +193,7 @@ void select_cases_by_cluster_stack(CaseChoice& choice, const std::string& run_to
     }
   }
   const std::vector<std::string> given = choice.patterns;
-  choice.patterns = select_storage_variants(storages, stack_choice, given, choice.selection != "lab-test");
+  choice.patterns = select_storage_variants(storages, stack_choice, given, !choice.excludes_nightly_cases());
   if (choice.selection != "smoke" || choice.patterns == given) return;
   // The patterns are now full names, which would run whatever the selection.
   std::erase_if(choice.patterns, [&](const std::string& name) {
@@ -203,6 +225,7 @@ void add_storage_option(Args& args, std::vector<std::string>& storages) {
 
 void load_and_select_cases(CaseChoice& choice, const RunOptions& run) {
   load_cases();
+  if (!gtest_filter_names_cases()) choice.omitted_from_lab_test = cases_omitted_from_lab_test(run.repository);
   for (std::string& pattern : choice.patterns)
     if (is_case_file(pattern)) pattern = register_script(pattern);
   choice.typed_patterns = choice.patterns;

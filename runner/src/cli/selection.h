@@ -2,6 +2,7 @@
 // Decides which cases a command runs, and which of them must be skipped on this host.
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -19,7 +20,17 @@ struct CaseChoice {
   std::vector<std::string> typed_patterns =
       {};                                  ///< the patterns as typed; script paths are replaced by case names
   std::vector<std::string> storages = {};  ///< the values of --storage
+  /// The standard cases that the selection lab-test leaves out; see cases_omitted_from_lab_test().
+  std::set<std::string> omitted_from_lab_test = {};
+
+  bool excludes_nightly_cases() const { return selection == "lab-test" || selection == "standard"; }
 };
+
+/// Returns the cases that cases/selection/lab-test.tsv marks as `standard`. A case that the table does not
+/// list, such as a new one, is part of lab-test, so a missing file omits nothing. Throws ErrorKind::input for
+/// a malformed line.
+std::set<std::string> cases_omitted_from_lab_test(const fs::path& repository);
+
 /// Declares the options --stack (cluster stack) and --fs (file system).
 void add_stack_options(Args& args, std::vector<std::string>& stacks, std::vector<std::string>& file_systems);
 /// Declares the option --storage (storage set-up).
@@ -35,7 +46,8 @@ void reject_unloadable_scripts(const CaseChoice& choice);
 /// Throws ErrorKind::input if one of the patterns matches no case.
 void reject_unknown_patterns(const std::vector<std::string>& patterns);
 /// Returns true if the case should run. A case whose full name is given always runs. Any other case must be
-/// in the set chosen by --selection and, if patterns are given, match one of them.
+/// in the set chosen by --selection and, if patterns are given, match one of them. With patterns, the
+/// selection lab-test has all standard cases.
 bool is_case_selected(const CaseChoice& choice, const RegisteredCase& one);
 std::vector<const RegisteredCase*> cases_selected_by(const CaseChoice& choice);
 

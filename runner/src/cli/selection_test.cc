@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "cli/selection.h"
 
-#include <gtest/gtest.h>
+#include <gmock/gmock.h>
+
+#include "base/error.h"
+#include "base/temporary_dir.h"
 
 namespace o2lab {
 namespace selection_test {
@@ -54,6 +57,32 @@ TEST(SmokeSelection, HasItsCasesTheirVariantsAndCasesGivenByFullName) {
   EXPECT_FALSE(is_selected("RightsAndTimes", {"Fencing.*"}));
   EXPECT_FALSE(is_selected("Other", {"SharedChanges.*"}));
   EXPECT_TRUE(is_selected("Other", {"SharedChanges.Other"}));
+}
+
+TEST(LabTestSelection, OmitsCasesOfTheTableUnlessAPatternIsGiven) {
+  const auto is_selected = [](const char* name, const char* selection, std::vector<std::string> patterns) {
+    RegisteredCase one;
+    one.spec.suite = "S";
+    one.spec.name = name;
+    return is_case_selected({std::move(patterns), selection, {}, {}, {}, {}, {"S.Omitted"}}, one);
+  };
+  EXPECT_FALSE(is_selected("Omitted", "lab-test", {}));
+  EXPECT_TRUE(is_selected("New", "lab-test", {}));
+  EXPECT_TRUE(is_selected("Omitted", "lab-test", {"S.*"}));
+  for (const char* selection : {"standard", "all", "nightly"})
+    EXPECT_TRUE(is_selected("Omitted", selection, {})) << selection;
+}
+
+TEST(LabTestTable, IsOptionalAndMustBeWellFormed) {
+  const TemporaryDir dir{testing::TempDir()};
+  EXPECT_THAT(cases_omitted_from_lab_test(dir.path()), testing::IsEmpty());
+  const fs::path table = dir.path() / "cases/selection/lab-test.tsv";
+  fs::create_directories(table.parent_path());
+  write_file(table, "\xef\xbb\xbf# case\r\nS.A\tlab-test\t1\tsmoke\r\n\r\nS.B\tstandard");
+  EXPECT_THAT(cases_omitted_from_lab_test(dir.path()), testing::ElementsAre("S.B"));
+  write_file(table, "S.A\tlab-test\nS.B\tnightly\n");
+  EXPECT_THAT([&] { cases_omitted_from_lab_test(dir.path()); },
+              testing::ThrowsMessage<Error>(testing::HasSubstr("lab-test.tsv:2: expected CASE")));
 }
 
 }  // namespace selection_test

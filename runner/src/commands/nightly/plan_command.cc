@@ -46,10 +46,10 @@ PlannedConfiguration parse_leg(const std::string& text) {
   PlannedConfiguration out;
   out.kernel = text.substr(0, colon);
   out.case_selection = colon == std::string::npos ? "all" : text.substr(colon + 1);
-  if (out.case_selection != "all" && out.case_selection != "lab-test" && out.case_selection != "nightly")
+  if (!std::set<std::string>{"all", "lab-test", "standard", "nightly"}.contains(out.case_selection))
     fail(
         ErrorKind::input,
-        "--leg {}: no such selection of cases after the colon: use KERNEL:all, KERNEL:lab-test or KERNEL:nightly",
+        "--leg {}: no such selection of cases after the colon: use KERNEL:all, KERNEL:lab-test, KERNEL:standard or KERNEL:nightly",
         text);
   out.name = out.kernel + "-" + out.case_selection;
   if (out.case_selection == "nightly") out.topology = "kernel-defaults";
@@ -171,7 +171,7 @@ int plan_command(Args& args) {
   add_cases_option(args, options.patterns);
   args.add(
           "--leg", options.legs,
-          "KERNEL:SELECTION, a kernel flavour and the set of cases to run on it (all, lab-test or nightly); may be repeated; default: stock:all")
+          "KERNEL:SELECTION, a kernel flavour and the set of cases to run on it (all, lab-test, standard or nightly); may be repeated; default: stock:all")
       .repeatable();
   args.add("--shards", options.shards, "Number of hosts that share the nightly run")
       .in_range(1, 1000)
@@ -196,6 +196,7 @@ same kernel and topology.
 The scripts in lab/nightly/ run these steps on one host or on several.)");
   if (!args.parse()) return 0;
   load_cases();
+  options.omitted_from_lab_test = cases_omitted_from_lab_test(options.run.repository);
   expand_suite_names(options.patterns);
   normalize_run_options(options.run, args.command_line());
   return run_plan(options);

@@ -86,9 +86,10 @@ static void add_series_options(Args& args, SeriesOptions& options) {
   args.add("PATTERN", options.patterns,
            "Case names, with the wildcards * and ?, such as 'Locking.*'; default: the cases of --selection");
   add_cases_option(args, options.patterns);
-  args.add("--selection", options.selection,
-           "Cases to run without a PATTERN: lab-test (those of `make lab-test`) or all")
-      .one_of({"lab-test", "all"})
+  args.add(
+          "--selection", options.selection,
+          "Cases to run without a PATTERN: lab-test (those of `make lab-test`), standard (all except the nightly ones) or all")
+      .one_of({"lab-test", "standard", "all"})
       .shows_default();
   args.add("--series", options.series,
            "Series file, or a directory that has one; default: SERIES, else kernel-config/patches/series");
@@ -125,6 +126,7 @@ cases/Suite.Name_PART.)help");
 
 int series_command(Args& args) {
   SeriesOptions options;
+  options.selection = "standard";  // lab-test does not have a case for every part
   add_run_options(args, options.run);
   add_series_options(args, options);
   if (!args.parse()) return 0;

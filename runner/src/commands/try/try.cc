@@ -93,7 +93,7 @@ CasesToTry cases_to_try(const TryArguments& arguments, const RunArguments& optio
   const StackChoice stack =
       by_paths ? cluster_stack_for_changed_files(paths) : StackChoice{options.stacks, options.file_systems};
   std::vector<std::string> names;
-  if (by_paths) names = cases_on_stack(stack, options.selection != "lab-test");
+  if (by_paths) names = cases_on_stack(stack, !options.excludes_nightly_cases());
   if (!by_paths || !std::ranges::all_of(paths, is_only_covered_by_dlm_stack))
     for (const std::string& name : default_cases)
       if (std::ranges::count(names, name) == 0) names.push_back(name);
@@ -103,7 +103,7 @@ CasesToTry cases_to_try(const TryArguments& arguments, const RunArguments& optio
   CasesToTry out;
   // select_case_variants() registers new cases, which invalidates pointers to registered cases. This loop
   // must therefore run before the next loop stores such pointers.
-  if (options.selection == "lab-test")
+  if (options.excludes_nightly_cases())
     for (const std::string& name : cases_on_stack(stack, true))
       if (std::ranges::count(names, name) == 0 &&
           skip_reason_on_base_kernel(run, find_case(name)->spec).empty())
@@ -234,6 +234,7 @@ int run_try(const TryArguments& arguments, const StopFd& stop) {
 int try_command(Args& args) {
   TryArguments options;
   options.jobs = 0;
+  options.selection = "standard";
   args.add("PATCH", options.inputs,
            "A mail, mbox or diff, an output directory of git format-patch, or - for standard input");
   args.add(
@@ -247,8 +248,8 @@ int try_command(Args& args) {
       .repeatable();
   args.add(
           "--selection", options.selection,
-          "Set of cases to run. lab-test: all cases except the nightly ones, and Cost.* if the patch changes code that they run; all: every case")
-      .one_of({"lab-test", "all"})
+          "Set of cases to run. lab-test: those of `make lab-test`; standard: all cases except the nightly ones; all: every case. Cost.* is added if the patch changes code that those cases run")
+      .one_of({"lab-test", "standard", "all"})
       .shows_default();
   add_stack_options(args, options.stacks, options.file_systems);
   add_storage_option(args, options.storages);

@@ -1,0 +1,195 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Prints the rows of cases/selection/lab-test.tsv, and a summary on stderr. lab/choose-cases.sh prepares the input files, and
+# lab/docs/selection.md describes the method.
+
+function die(text) {
+  printf "choose-cases.sh: %s\n", text >"/dev/stderr"
+  failed = 1
+  exit 2
+}
+
+function die_at_line(text) { die(FILENAME ":" FNR ": " text) }
+
+# Accepts a variant of a case too, such as NAME/dlm.
+function require_case(name) {
+  sub(/\/.*/, "", name)
+  if (!(name in exists)) die_at_line(name ": no such case: correct the name, or record the evidence again")
+}
+
+# Adds the standard cases that match the patterns in the fields from `first` on to `set`, with the subscript (key, case).
+function add_matches(first, set, key,    field, regex, i, found) {
+  if (NF < first) die_at_line($1 ": no cases: add their names or patterns")
+  for (field = first; field <= NF; field++) {
+    regex = $field
+    gsub(/[^A-Za-z0-9*]/, "[&]", regex)
+    gsub(/\*/, ".*", regex)
+    found = 0
+    for (i = 1; i <= count; i++) if (names[i] ~ "^" regex "$") set[key, names[i]] = found = 1
+    if (!found) die_at_line($field ": no standard case has this name: correct or remove it")
+  }
+}
+
+function require_number(text) {
+  if (text !~ /^[0-9]+([.][0-9]+)?$/) die_at_line($1 ": \"" text "\" is not a number: correct it")
+  return text + 0
+}
+
+BEGIN {
+  OFS = "\t"
+  split("budget node-seconds checkpoint-seconds second-kernel-seconds repeat-factor", list, " ")
+  for (i in list) setting[list[i]] = 0
+}
+
+/^#/ || !NF { next }
+
+FILENAME == "cases" {
+  exists[$1]
+  # A case that needs another flavour is skipped unless the user has built that kernel.
+  if ($2 == "nightly" || $4 != "stock") next
+  names[++count] = $1
+  nodes[$1] = $3
+  if ($5 == "true") needs_second_kernel[$1]
+}
+
+FILENAME == "smoke" { smoke[$1] }
+
+FILENAME == "rules" {
+  if ($1 in setting) setting[$1] = require_number($2)
+  else if ($1 == "keep" || $1 == "omit") { label[++rules] = $2; verb[rules] = $1; add_matches(3, in_rule, rules) }
+  else if ($1 == "family") { label[++rules] = $2; verb[rules] = $1; minimum[rules] = require_number($3); add_matches(4, in_rule, rules) }
+  else die_at_line($1 ": no such rule: see lab/docs/selection.md")
+}
+
+FILENAME == "times.tsv" { require_case($1); seconds[$1] = $4 }
+
+FILENAME == "coverage.tsv" && $1 == "case" {
+  # The name "-" keeps the bit of a case that no longer exists.
+  if ($2 != "-") require_case($2)
+  column[++columns] = $2
+  checkpoint[$2] = $3
+  next
+}
+
+FILENAME == "coverage.tsv" && $1 == "module" { module[++modules] = $2; next }
+
+FILENAME == "coverage.tsv" {
+  size[++groups] = require_number($1)
+  module_of[groups] = modules
+  for (i = 0; i < length($2); i++) {
+    digit = index("0123456789abcdef", substr($2, i + 1, 1)) - 1
+    for (bit = 4; digit > 0; bit--) {
+      if (digit % 2) groups_of[column[i * 4 + bit]] = groups_of[column[i * 4 + bit]] " " groups
+      digit = int(digit / 2)
+    }
+  }
+}
+
+FILENAME == "planted_test.sh" || FILENAME == "defects.tsv" {
+  require_case($2)
+  if (!($2 in nodes) || (($1, $2) in catches)) next
+  if (!($1 in is_caught)) { defect[++defects] = $1; is_caught[$1] = 0 }
+  catches[$1, $2]
+}
+
+function own_cost(name) { return seconds[name] + nodes[name] * setting["node-seconds"] }
+
+# Returns the CPU seconds that the case adds to the cases chosen so far.
+function cost(name,    sum) {
+  sum = own_cost(name)
+  if (!(name in checkpoint) || !(checkpoint[name] in made)) sum += setting["checkpoint-seconds"]
+  if (name in needs_second_kernel && !has_second_kernel) sum += setting["second-kernel-seconds"]
+  return sum > 0.1 ? sum : 0.1
+}
+
+# Sums the blocks of the case. The value of a block is multiplied by `factor` for each chosen case that executes it.
+function value_of_blocks(name, factor,    list, i, sum) {
+  for (i = split(groups_of[name], list, " "); i > 0; i--) sum += size[list[i]] * factor ^ hit_count[list[i]]
+  return sum + 0
+}
+
+function new_blocks(name) { return value_of_blocks(name, 0) }
+
+function gain(name) { return value_of_blocks(name, setting["repeat-factor"]) }
+
+function new_defects(name,    i, text) {
+  for (i = 1; i <= defects; i++) if (!is_caught[defect[i]] && (defect[i], name) in catches) text = text " " defect[i]
+  return text
+}
+
+function choose(name, why,    list, i) {
+  if (name in reason) return
+  reason[name] = why (new_defects(name) == "" ? "" : (why == "" ? "" : "; ") "catches" new_defects(name))
+  chosen[name]
+  chosen_count++
+  total += cost(name)
+  if (name in checkpoint) made[checkpoint[name]]
+  if (name in needs_second_kernel) has_second_kernel = 1
+  for (i = split(groups_of[name], list, " "); i > 0; i--) hit_count[list[i]]++
+  for (i = 1; i <= defects; i++) if ((defect[i], name) in catches) is_caught[defect[i]] = 1
+}
+
+# Returns the undecided case with the highest value per CPU second, or "" if none has a value. `goal` is "defects", "blocks" for the
+# cases that fit into the budget, or the number of a family's rule.
+function best_case(goal,    i, name, value, best, best_value, list) {
+  for (i = 1; i <= count; i++) {
+    name = names[i]
+    if (name in reason) continue
+    if (goal == "defects") value = split(new_defects(name), list, " ")
+    else if (goal == "blocks") value = total + cost(name) <= setting["budget"] ? gain(name) : 0
+    else value = (goal, name) in in_rule ? gain(name) + 1 : 0
+    if (value / cost(name) > best_value) { best = name; best_value = value / cost(name) }
+  }
+  return best
+}
+
+function chosen_in_rule(rule,    name, sum) {
+  for (name in chosen) sum += (rule, name) in in_rule
+  return sum + 0
+}
+
+function apply_rules(which,    rule, i) {
+  for (rule = 1; rule <= rules; rule++)
+    for (i = 1; i <= count; i++) {
+      if (verb[rule] != which || !((rule, names[i]) in in_rule) || names[i] in reason) continue
+      if (which == "keep") choose(names[i], label[rule])
+      else reason[names[i]] = label[rule]
+    }
+}
+
+function print_summary(    i, all, reached) {
+  printf "lab-test: %d of %d cases, %.0f CPU seconds, %d planted defects\n", chosen_count, count, total, defects >"/dev/stderr"
+  for (i = 1; i <= groups; i++) {
+    all[module_of[i]] += size[i]
+    if (hit_count[i]) reached[module_of[i]] += size[i]
+  }
+  for (i = 1; i <= modules; i++)
+    printf "%s: %d of the %d blocks that the measured cases execute\n", module[i], reached[i], all[i] >"/dev/stderr"
+}
+
+END {
+  if (failed) exit 2
+  for (i = 1; i <= count; i++) if (names[i] in smoke) choose(names[i], "smoke")
+  apply_rules("keep")
+  apply_rules("omit")
+  for (i = 1; i <= count; i++) {
+    name = names[i]
+    if (name in reason || (name in seconds && name in checkpoint)) continue
+    # The table does not list a case without any evidence, so that adding a case does not change the table.
+    if (name in seconds || name in checkpoint || new_defects(name) != "") choose(name, "not measured")
+    else { reason[name] = ""; chosen_count++ }
+  }
+  while ((name = best_case("defects")) != "") choose(name, "")
+  for (i = 1; i <= defects; i++)
+    if (!is_caught[defect[i]]) die("rules: every case that catches " defect[i] " is omitted: remove one of them from its rule")
+  for (rule = 1; rule <= rules; rule++)
+    while (verb[rule] == "family" && chosen_in_rule(rule) < minimum[rule] && (name = best_case(rule)) != "")
+      choose(name, "family " label[rule] "; adds " new_blocks(name) " blocks")
+  while ((name = best_case("blocks")) != "") choose(name, "adds " new_blocks(name) " blocks")
+
+  for (i = 1; i <= count; i++) {
+    name = names[i]
+    if (!(name in reason)) reason[name] = "would add " new_blocks(name) " blocks"
+    if (reason[name] != "") print name, name in chosen ? "lab-test" : "standard", sprintf("%.1f", own_cost(name)), reason[name]
+  }
+  print_summary()
+}
