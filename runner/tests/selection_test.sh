@@ -44,7 +44,7 @@ add_result() {
   mkdir -p "$tmp/$1/$3"
   seq -f 'ocfs2 %g' "${6:-1}" "${7:-0}" | tee "$tmp/$1/$3/blocks-node1.txt" >"$tmp/$1/$3/blocks-node2.txt"
   jq -nc --args '$ARGS.positional | {suite: "S", name: .[0], dir: .[0], verdict: .[1], checkpoint: .[2]}' "${@:3:3}" >>"$tmp/$1/cases"
-  jq -s --arg kernel "$2" '{kernel: {flavour: $kernel, hash: "h"}, cases: .}' "$tmp/$1/cases" >"$tmp/$1/results.json"
+  jq -s --arg kernel "$2" '{kernel: {flavour: $kernel, hash: "h"}, cases: map(.flavour = $kernel)}' "$tmp/$1/cases" >"$tmp/$1/results.json"
 }
 while read -ra row; do add_result blocks stock@block-coverage "${row[0]}" pass "${row[@]:1}"; done <<'TEXT'
 Smoke a 1 10
@@ -65,7 +65,7 @@ fails_with() { # CODE TEXT ARGUMENT…
 }
 
 rules 'budget 60'
-choose "$tmp/blocks"
+check 'coverage is recorded' choose "$tmp/blocks"
 check 'the most new blocks per second win, with the cost of checkpoints' test "$(chosen)" = 'S.Catcher S.Fence S.Near S.Smoke S.Wide'
 check 'the summary counts each block once' grep -qx 'ocfs2: 80 of the 205 blocks .*' "$tmp/out"
 check 'a case without evidence is not omitted' test "$(grep -c S.New "$data/lab-test.tsv")" = 0
