@@ -83,7 +83,13 @@ void CaseRecord::fail(FailureClass failure, Finding finding) {
   const bool is_duplicate = std::any_of(messages_.begin(), messages_.end(), [&](const Finding& one) {
     return one.text == finding.text && one.file == finding.file && one.line == finding.line;
   });
-  if (!is_duplicate) messages_.push_back(std::move(finding));
+  if (is_duplicate) return;
+  // A kernel report is complete only some time after its first line, so it can arrive after a timeout that it
+  // has caused. Summaries show the first finding, which should be the cause.
+  const auto position = finding.kind == FindingKind::kernel_report
+                            ? std::ranges::find(messages_, FindingKind::timeout, &Finding::kind)
+                            : messages_.end();
+  messages_.insert(position, std::move(finding));
 }
 
 void CaseRecord::warn(Finding warning) {

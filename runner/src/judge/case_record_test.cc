@@ -38,6 +38,18 @@ TEST(CaseRecord, KernelReportFailsTheCaseAndEndsItsWaits) {
   EXPECT_THAT(result.messages[0].text, HasSubstr("node 2: inconsistent lock state qs_lock"));
 }
 
+TEST(CaseRecord, KernelReportsAreListedBeforeATimeout) {
+  CaseRecord record;
+  record.fail(FailureClass::expectation, "wrong size");
+  record.fail(FailureClass::timeout, "no answer");
+  record.report(1, report(ReportKind::bug, "kernel BUG in first"));
+  record.report(2, report(ReportKind::bug, "kernel BUG in second"));
+  std::vector<std::string> texts;
+  for (const Finding& finding : result_of(record).messages) texts.push_back(finding.text);
+  EXPECT_THAT(texts, testing::ElementsAre("wrong size", "node 1: kernel BUG in first",
+                                          "node 2: kernel BUG in second", "no answer"));
+}
+
 TEST(CaseRecord, ReportsEachProblemOnce) {
   CaseRecord record;
   record.fail(FailureClass::kernel, "node 3 died too late");
