@@ -39,12 +39,18 @@ void expect_changes_visible_on_other_node(Lab& lab, const std::vector<CoherencyT
   };
   for (const CoherencyTest& change : changes) {
     lab.step(change.name);
-    run_in_directory(1, change, change.prepare);
-    EXPECT_NE(inspect(2, change), change.expected) << change.name << ": it is so before the change";
-    run_in_directory(1, change, change.change);
-    for (const int node : {2, 1})
-      expect_same_data(lab, inspect(node, change), change.expected,
-                       fmt::format("{}, on node {}", change.name, node));
+    try {
+      run_in_directory(1, change, change.prepare);
+      EXPECT_NE(inspect(2, change), change.expected) << change.name << ": it is so before the change";
+      run_in_directory(1, change, change.change);
+      for (const int node : {2, 1})
+        expect_same_data(lab, inspect(node, change), change.expected,
+                         fmt::format("{}, on node {}", change.name, node));
+    } catch (const Error& error) {
+      // Each change has its own directory, so a failed command does not affect the next one.
+      if (error.kind() != ErrorKind::check) throw;
+      lab.record().fail(FailureClass::expectation, error.what());
+    }
   }
 }
 
