@@ -4,6 +4,7 @@
 
 #include "caseapi/lab.h"
 #include "comes_back.h"
+#include "fs/reached.h"
 
 namespace o2lab {
 namespace space_recovery_cases {
@@ -152,14 +153,36 @@ void kill_node_and_expect_quota_usage(Lab& lab, const std::map<int, std::pair<in
 
 LAB_CASE(SpaceRecovery, QuotasOfTheDead, Nodes(2), Until(Ready::heartbeat),
          FormattedBy("--fs-features=usrquota,grpquota"),
-         Guards("quotas count what a dead node had written and what it had deleted")) {
+         Guards("quotas of users and groups count what a dead node had written and what it had deleted")) {
+  // A node adds its changes to the global quota file periodically, and when it stops using an ID. Both would
+  // leave nothing to recover. So the period is long, and node 2 keeps a file of each ID open for writing.
+  lab.node(1).sh(
+      "tunefs.ocfs2 --usrquota-sync-interval 3600000 --grpquota-sync-interval 3600000 /dev/shared0", 120s);
   for (Node* node : lab.nodes()) mount_with_quotas(*node);
-  write_file_for_user(lab.node(1), "kept", 3, 1001);
-  write_file_for_user(lab.node(1), "deleted", 2, 1002);
-  write_file_for_user(lab.node(1), "other", 1, 1002);
-  write_file_for_user(lab.node(2), "new", 2, 1001);
-  lab.node(2).sh("rm /mnt/deleted; sync");
-  kill_node_and_expect_quota_usage(lab, {{1001, {5120, 2}}, {1002, {1024, 1}}});
+  lab.node(1).sh(R"(set -e; cd /mnt; for id in 1 2 3 4 5 6; do
+fallocate -l 64K kept$id; fallocate -l 256K large$id; : >empty$id; chown 100$id:200$id *$id; done
+sync; echo 2 >/proc/sys/vm/drop_caches)");
+  const auto changer =
+      lab.node(2).start(R"(set -e; cd /mnt; exec 3>>kept1 4>>kept2 5>>kept3 6>>kept4 7>>kept5 8>>kept6
+fallocate -l 1M new; chown 1001:2001 new large6
+rm large2 empty4 large5; truncate -s 16K large3
+touch new5 other5; chown 1005:2005 new5 other5; sync; echo done; read end)");
+  lab.wait_until("node 2 to change the files", 60s, [&] {
+    return PredicateResult{!changer->lines().empty(), "it has not"};
+  });
+  ReachedTracepoints reached(lab.node(1), {{"sync_dquot", "spacechange < 0 || inodechange < 0", 10}});
+  kill_node_and_expect_quota_usage(lab, {{1001, {1600, 5}},
+                                         {1002, {64, 2}},
+                                         {1003, {80, 3}},
+                                         {1004, {320, 2}},
+                                         {1005, {64, 4}},
+                                         {1006, {64, 2}}});
+  lab.wait_until("each group to have the usage of its user", 20s, [&] {
+    const std::string now =
+        lab.node(1).sh("repquota -g -n /mnt | awk '/^#200/ { printf \"%s %s, \", $3, $6 }'");
+    return PredicateResult{now == "1600 5, 64 2, 80 3, 320 2, 64 4, 64 2, ", now};
+  });
+  reached.expect_all();
 }
 
 LAB_CASE(SpaceRecovery, QuotasAfterTwoDeaths, Nightly(), Nodes(2), Until(Ready::heartbeat),
