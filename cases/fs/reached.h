@@ -31,17 +31,33 @@ class ReachedTracepoints {
 
   /// Fails the case unless each tracepoint was hit often enough. Ends the recording.
   void expect_all() {
-    const std::vector<std::string> lines =
-        split_lines(node_.sh(fmt::format("cat {0}/trace; rmdir {0}", kInstance)));
-    for (const Tracepoint& one : tracepoints_) {
-      const std::string label = fmt::format(" ocfs2_{}:", one.name);
-      EXPECT_GE(std::ranges::count_if(lines, [&](const std::string& line) { return contains(line, label); }),
-                one.min_hits)
-          << node_.name() << " has not reached" << label << " " << one.filter;
-    }
+    EXPECT_EQ(missing_in(node_.sh(fmt::format("cat {0}/trace; rmdir {0}", kInstance))), "");
+  }
+
+  /// Waits until each tracepoint was hit often enough. Ends the recording.
+  void wait_for_all(Lab& lab, Duration limit) {
+    lab.wait_until(node_.name() + " to reach the tracepoints", limit, [&] {
+      const std::string missing = missing_in(node_.sh(fmt::format("cat {}/trace", kInstance)));
+      return PredicateResult{missing.empty(), missing};
+    });
+    node_.sh(fmt::format("rmdir {}", kInstance));
   }
 
  private:
+  std::string missing_in(const std::string& trace) const {
+    const std::vector<std::string> lines = split_lines(trace);
+    std::string out;
+    for (const Tracepoint& one : tracepoints_) {
+      const std::string label = fmt::format(" ocfs2_{}:", one.name);
+      const auto hits =
+          std::ranges::count_if(lines, [&](const std::string& line) { return contains(line, label); });
+      if (hits < one.min_hits)
+        out += fmt::format("{} has reached ocfs2_{} {} of {} times. ", node_.name(), one.name, hits,
+                           one.min_hits);
+    }
+    return out;
+  }
+
   static constexpr const char* kInstance = "/sys/kernel/tracing/instances/reached";
   Node& node_;
   const std::vector<Tracepoint> tracepoints_;

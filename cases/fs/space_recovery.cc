@@ -159,13 +159,13 @@ LAB_CASE(SpaceRecovery, QuotasOfTheDead, Nodes(2), Until(Ready::heartbeat),
   lab.node(1).sh(
       "tunefs.ocfs2 --usrquota-sync-interval 3600000 --grpquota-sync-interval 3600000 /dev/shared0", 120s);
   for (Node* node : lab.nodes()) mount_with_quotas(*node);
-  lab.node(1).sh(R"(set -e; cd /mnt; for id in 1 2 3 4 5 6; do
+  lab.node(1).sh(R"(set -e; cd /mnt; for id in 1 2 3 4 5 6 7; do
 fallocate -l 64K kept$id; fallocate -l 256K large$id; : >empty$id; chown 100$id:200$id *$id; done
 sync; echo 2 >/proc/sys/vm/drop_caches)");
-  const auto changer =
-      lab.node(2).start(R"(set -e; cd /mnt; exec 3>>kept1 4>>kept2 5>>kept3 6>>kept4 7>>kept5 8>>kept6
+  const auto changer = lab.node(2).start(
+      R"(set -e; cd /mnt; exec 3>>kept1 4>>kept2 5>>kept3 6>>kept4 7>>kept5 8>>kept6 9>>kept7
 fallocate -l 1M new; chown 1001:2001 new large6
-rm large2 empty4 large5; truncate -s 16K large3
+rm large2 empty4 large5 empty7; truncate -s 16K large3; fallocate -l 512K large7
 touch new5 other5; chown 1005:2005 new5 other5; sync; echo done; read end)");
   lab.wait_until("node 2 to change the files", 60s, [&] {
     return PredicateResult{!changer->lines().empty(), "it has not"};
@@ -176,11 +176,12 @@ touch new5 other5; chown 1005:2005 new5 other5; sync; echo done; read end)");
                                          {1003, {80, 3}},
                                          {1004, {320, 2}},
                                          {1005, {64, 4}},
-                                         {1006, {64, 2}}});
+                                         {1006, {64, 2}},
+                                         {1007, {576, 2}}});
   lab.wait_until("each group to have the usage of its user", 20s, [&] {
     const std::string now =
         lab.node(1).sh("repquota -g -n /mnt | awk '/^#200/ { printf \"%s %s, \", $3, $6 }'");
-    return PredicateResult{now == "1600 5, 64 2, 80 3, 320 2, 64 4, 64 2, ", now};
+    return PredicateResult{now == "1600 5, 64 2, 80 3, 320 2, 64 4, 64 2, 576 2, ", now};
   });
   reached.expect_all();
 }
