@@ -50,6 +50,15 @@ fs-flock-upgrade FileRecovery.SharedLockWhoseMasterDies: node 1 has the lock for
 fs-journal-cached FileRecovery.SamePeerRecoversAgainAndAgain: node 2 wrote in each life
 fs-truncate-log-twice SpaceRecovery.DeletedRightBeforeTheDeath: audit fsck_clean
 fs-fsync-flush Power.SyncedOverwriteOutlivesItsLoss: the overwritten file
+ocfs2-xattr-discontig ExtentTrees.MetadataGrowsInFragmentedFreeSpace: Group descriptor #[0-9]+ has bad signature
+ocfs2-seek-data-rounds FileMaps.SeekFiemapAndSendfileSeeEachChange: node [12] seeks from .*Invalid seek result
+ocfs2-xattr-old-copy LayoutChanges.AttributesAndDataSurviveEachOthersMoves: wrong-xattr: .* expected absent
+ocfs2-dio-orphan-kept FileRecovery.DeathInsideLongOperations: for node 1 to free the clusters of the direct write
+o2dlm-waiter-dropped Remastering.WaitersKeepTheirPlace: for the locks to have their expected holders and waiters
+o2net-split-header Network.JoinAndLeaveOverABadLinkWithASmallMtu: for connections among nodes 1 2 3
+ocfs2-fdatasync-flush SyncCalls.EachChangeSurvivesAPowerCut: wrong-data-after-crash
+ocfs2-downconvert-writeback SharedChanges.EachHandoverWithOtherOptions: wrong-data: node[12] [a-z-]*read a
+ocfs2-quota-decrease SpaceRecovery.QuotasOfTheDead: for each group to have the usage of its user
 dlm-no-grant-after-death Failover.DirtyJournalIsReplayedAndLocksAreGranted/dlm: for node2 to get the lock
 dlm-read-beside-write SharedChanges.RightsAndTimes/dlm: on node 2
 dlm-ocfs2-not-told NodeDeath.SysrqCrashIsAPanic/dlm: to replay the journal of node 3
