@@ -29,17 +29,19 @@ needs_unpatched_kernel() { [[ -z $stack && $kernel != debian* && ${SERIES:-} != 
 may_select() {
   local cases selection=$target
   if [[ $target == lab-test && -n $stack${O2LAB_CI:-} ]] || ((pattern_count > 0)); then selection=${target/lab-test/all}; fi
-  if ! cases=$("$o2lab" list --json --selection "$selection" "${@:2}" 2>/dev/null); then
-    [[ $target != smoke ]] || ((pattern_count > 0))
-    return
-  fi
+  cases=$("$o2lab" list --json --selection "$selection" "${@:2}" 2>/dev/null) || return 0
   jq -e "any($1)" <<<"$cases" >/dev/null
 }
 
 is_full_ci_run() { [[ -n ${O2LAB_CI:-} && $target == lab-test && -z $stack && $pattern_count == 0 ]]; }
 
 if needs_debug_kernel && may_select '.kernel == "debug"' "$@"; then build_kernel debug; fi
-if needs_unpatched_kernel && may_select .kernels "$@"; then O2LAB_MINIMAL=yes build_kernel "${kernel%@*}@none"; fi
+if needs_unpatched_kernel && may_select .kernels "$@"; then
+  O2LAB_MINIMAL=yes build_kernel "${kernel%@*}@none"
+elif [[ $kernel != *@* && $(jq -r .source.kind "build/kernel/$kernel@none/build.json" 2>/dev/null) == tree ]]; then
+  # o2lab cannot tell whether this kernel predates an edit of the tree. Without the link, it skips the cases that need the kernel.
+  rm "build/kernel/$kernel@none"
+fi
 
 # Only this project's CI has a time limit. A user's run may take any time, for example with ARGS="--repeat 20".
 options=() stack_cases=() limit=31536000

@@ -50,8 +50,13 @@ int run_against(const RunArguments& given, const StopFd& stop) {
   for (std::string* kernel : {&options.run.flavour, &options.against})
     *kernel = common_kernel_for_cases(options.run, cases_selected_by(options), *kernel, stop);
   prepare_run(options.run, stop);
-  for (const std::string& kernel : {options.run.flavour, options.against})
+  for (const std::string& kernel : {options.run.flavour, options.against}) {
     ensure_kernel_built(options.run.repository, kernel, stop, stdout);
+    RunOptions on_kernel = options.run;
+    on_kernel.flavour = kernel;
+    for (const RegisteredCase* one : cases_selected_by(options))
+      build_deferred_modules_for_case(on_kernel, one->spec, stop);
+  }
   build_layers_for_cases(options.run, cases_selected_by(options), stop);
   const WorkerPool::Limits limits = pool_limits_for(options);
   const KernelBuild base = load_kernel(options.run.repository, options.against);

@@ -87,6 +87,7 @@ int run_cases(const RunArguments& given, const StopFd& stop) {
   };
   RunStrategy strategy(options, expected, std::move(earlier), pool_limits_for(options),
                        fits_this_host(options.run));
+  strategy.set_warnings(kernel_warnings_by_case(options.run, cases_selected_by(options)));
   return run_trials(strategy, worker_options, strategy.limits(), stop);
 }
 

@@ -121,6 +121,8 @@ std::optional<Trial> RunStrategy::next_trial(const Trial*) {
 void RunStrategy::on_result(const Trial& trial, CaseResult& result) {
   rounds_->on_end(trial.test, trial.repetition, result.waited());
   expected_failures_.apply_to_result(result);
+  for (const auto& [name, warning] : warnings_)
+    if (name == trial.test && result.verdict != Verdict::skip) result.warnings.push_back({warning});
   if (rate_estimator_ && result.verdict != Verdict::skip) rate_estimator_->add(result);
   if ((options_.until_fail || rate_estimator_) && was_skipped_by_its_body(result))
     abandoned_cases_.insert(trial.test);

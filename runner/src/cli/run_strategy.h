@@ -2,6 +2,7 @@
 // The strategy of `o2lab run`: run each selected case once per round and report the verdicts.
 #pragma once
 
+#include <map>
 #include <set>
 
 #include "bugs/expected_failures.h"
@@ -20,6 +21,8 @@ class RunStrategy : public Strategy {
               const WorkerPool::Limits& limits, Rounds::Fits fits);
   /// Returns the limits from the constructor, adjusted for --keep, --resume and GoogleTest's flags.
   const WorkerPool::Limits& limits() const { return limits_; }
+  /// Sets warnings to add to the results of cases, by the full name of the case.
+  void set_warnings(std::multimap<std::string, std::string> warnings) { warnings_ = std::move(warnings); }
   /// Sets the cases to run. run() calls it when GoogleTest has applied its filter and sharding.
   void schedule_cases(WorkerPool& pool, const Rounds::Cases& cases);
 
@@ -47,6 +50,7 @@ class RunStrategy : public Strategy {
   std::optional<RateEstimator> rate_estimator_;  ///< estimates failure rates; only with --until-confident
   /// The cases that have skipped themselves in a run that would otherwise repeat them without end.
   std::set<std::string> abandoned_cases_;
+  std::multimap<std::string, std::string> warnings_;
   std::optional<Rounds> rounds_;
   int finished_trials_ = 0, total_trials_ = 0;
 };

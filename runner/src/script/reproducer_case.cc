@@ -9,6 +9,7 @@
 #include "base/strings.h"
 #include "caseapi/lab.h"
 #include "judge/case_skip.h"
+#include "kernel/kernel_builder.h"
 #include "reproducer/reproducer_file.h"
 #include "reproducer/reproducer_program.h"
 #include "reproducer/reproducer_watch.h"
@@ -168,6 +169,9 @@ void require_runnable_reproducer(const fs::path& file) {
 }
 
 void run_reproducer(Lab& lab) {
+  // The program could pass only because its mount of a GFS2 image fails.
+  if (has_deferred_modules(kernel_of(lab.cluster().plan(), 1)))
+    throw CaseSkipped("the kernel was built without gfs2.ko: make kernel");
   const fs::path file = lab.spec().file;
   const std::string text = read_reproducer(file);
   const ReproducerSettings settings = read_reproducer_settings(file, text);

@@ -126,6 +126,7 @@ void build_missing_image_and_kernels(RunOptions& run, const CaseSpec& spec, cons
     if (const std::string reason = unmet_requirement_reason(run, spec, kernel); !reason.empty())
       fail(ErrorKind::input, "{}", reason);
   }
+  build_deferred_modules_for_case(run, spec, stop);
   build_layers_for_case(run, spec, stop);
 }
 
