@@ -6,8 +6,9 @@
 #include <cmath>
 
 #include "base/strings.h"
-#include "commands/try/mail_text.h"
+#include "commands/try/fuzz_text.h"
 #include "commands/try/patch_answer.h"
+#include "commands/try/summary_text.h"
 
 namespace o2lab {
 
@@ -18,10 +19,6 @@ constexpr unsigned kFullKernelBuildCpuMinutes = 24;
 
 constexpr const char* kCoverageUnknownText =
     "It is unknown whether a case ran the change: macros, types, init code and vmlinux cannot be probed.";
-
-std::string format_count_with_noun(size_t count, const char* noun) {
-  return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
-}
 
 std::string duration_text(double hours) {
   if (hours < 1)
@@ -46,8 +43,8 @@ class PatchSummaryWriter {
     write_new_findings();
     write_other_differences();
     if (!answer_.linux_version.empty() && !found_.compared_cases.empty()) write_line_coverage();
-    if (answer_.fuzzing) write_fuzzing(*answer_.fuzzing);
-    write_list("New compiler warnings:", answer_.compiler_warnings);
+    if (answer_.fuzzing) write_fuzz_summary(out_, *answer_.fuzzing, subject(), fuzz_lead_);
+    out_.add_list("New compiler warnings:", answer_.compiler_warnings);
     out_.request_blank_line();
     findings_end_ = out_.lines().size();
     write_patch_info();
@@ -79,27 +76,6 @@ class PatchSummaryWriter {
     return fmt::format("Patch {} of {}, \"{}\",", number, titles.size(), titles.at(number - 1));
   }
 
-  void quote(const std::string& text) {
-    out_.request_blank_line();
-    out_.add_indented_paragraph(text, max_entries_ > 0 ? 3 : 2);
-    out_.request_blank_line();
-  }
-
-  void write_list(const std::string& heading, const std::vector<std::string>& entries) {
-    if (entries.empty()) return;
-    out_.request_blank_line();
-    if (max_entries_ == 0 && !heading.empty())
-      return out_.add_paragraph(fmt::format("{} {} entries; see --json.", heading, entries.size()));
-    out_.add_paragraph(heading);
-    const size_t shown = entries.size() == max_entries_ + 1
-                             ? entries.size()
-                             : std::min(std::max<size_t>(max_entries_, 1), entries.size());
-    for (size_t i = 0; i < shown; ++i) out_.add_indented_paragraph(entries[i], 2);
-    if (shown < entries.size())
-      out_.add_indented_paragraph(fmt::format("and {} more", entries.size() - shown));
-    out_.request_blank_line();
-  }
-
   const PatchDifference* select_lead_difference(bool worse, PatchDifference::State state) {
     const auto at = std::ranges::find_if(found_.differences, [&](const PatchDifference& one) {
       return one.is_regression == worse && one.state == state;
@@ -122,7 +98,7 @@ class PatchSummaryWriter {
       case PatchVerdict::breaks:
         if (select_lead_difference(true, PatchDifference::State::confirmed) != nullptr)
           return write_confirmed_difference(*lead_);
-        return write_lead_fuzz_finding(*answer_.fuzzing);
+        return write_lead_fuzz_finding();
       case PatchVerdict::fixes:
         return write_confirmed_difference(*select_lead_difference(false, PatchDifference::State::confirmed));
       case PatchVerdict::inconclusive:
@@ -150,23 +126,23 @@ class PatchSummaryWriter {
                                ? "It does not apply:"
                                : "It does not apply, and no part is tried without the others. " +
                                      patch_named(fit.patch) + " fails:");
-        quote(fit.reason);
+        out_.add_quote(fit.reason);
         return out_.add_paragraph("Use --kernel to name the kernel that it was written for.");
       case PatchVerdict::does_not_compile:
         out_.add_paragraph("It does not compile:");
-        return quote(answer_.compile_error);
+        return out_.add_quote(answer_.compile_error);
       case PatchVerdict::needs_whole_kernel:
         out_.add_paragraph(fmt::format(
             "Inconclusive: it needs a full kernel build; use --whole. The first build takes about {} minutes on this host. It changes:",
             (kFullKernelBuildCpuMinutes + answer_.host_cpu_count - 1) / answer_.host_cpu_count));
-        return write_list("", fit.outside);
+        return out_.add_list("", fit.outside);
       case PatchVerdict::held_back:
         return out_.add_paragraph(fmt::format(
             "Not tried: it changes {}, whose commands would run on this host. Review it, then run `o2lab try` on it manually.",
             answer_.unsafe_build_file));
       case PatchVerdict::host_failed:
         out_.add_paragraph("No verdict: this host could not run all cases:");
-        return quote(answer_.host_error.empty() ? unjudged_case_text() : answer_.host_error);
+        return out_.add_quote(answer_.host_error.empty() ? unjudged_case_text() : answer_.host_error);
     }
   }
 
@@ -184,7 +160,7 @@ class PatchSummaryWriter {
     out_.add_paragraph(fmt::format("It {} {}{}{}", one.is_regression ? "breaks" : "fixes",
                                    one.example_failed_run.full_name(), more,
                                    one.is_regression ? ":" : fmt::format(". Without {}:", subject())));
-    quote(summary_of(one.finding));
+    out_.add_quote(summary_of(one.finding));
     if (found_.first_suspect_patch > 0)
       out_.add_paragraph(
           found_.first_suspect_patch == found_.last_suspect_patch
@@ -223,7 +199,7 @@ class PatchSummaryWriter {
     std::vector<std::string> entries;
     for (const CostComparison& cost : found_.costs)
       if (cost.grown) entries.push_back(cost.text());
-    write_list(fmt::format("Costs that grow with {}:", subject()), entries);
+    out_.add_list(fmt::format("Costs that grow with {}:", subject()), entries);
   }
 
   void write_inconclusive() {
@@ -235,7 +211,7 @@ class PatchSummaryWriter {
       return write_changed_failure(*one);
     if (!found_.results_without_verdict.empty()) {
       out_.add_paragraph("Inconclusive: a case was skipped on one side only:");
-      return quote(unjudged_case_text());
+      return out_.add_quote(unjudged_case_text());
     }
     if (!found_.failing_tests_not_run_on_base.empty())
       return out_.add_paragraph(
@@ -245,11 +221,11 @@ class PatchSummaryWriter {
         return out_.add_paragraph(fmt::format("Inconclusive: the repetitions of {} gave no verdict.",
                                               one.example_failed_run.full_name()));
     if (answer_.fuzzing && !answer_.fuzzing->is_clean() && !found_.none_passed)
-      return write_lead_fuzz_finding(*answer_.fuzzing);
+      return write_lead_fuzz_finding();
     if (!found_.none_passed || found_.cases_not_run > 0)
       return out_.add_paragraph("Inconclusive: too few cases have run with and without it.");
     out_.add_paragraph(fmt::format("Inconclusive: no case passed, with {} or without.", subject()));
-    quote(found_.first_failure);
+    out_.add_quote(found_.first_failure);
   }
 
   void write_unconfirmed_difference(const PatchDifference& one) {
@@ -263,7 +239,7 @@ class PatchSummaryWriter {
                                      one.example_failed_run.full_name(),
                                      one.finding_counts.id ? "in this way " : "", with.failed, with.ran,
                                      subject(), without.failed, without.ran));
-    quote(summary_of(one.finding));
+    out_.add_quote(summary_of(one.finding));
     const std::string time = duration_text(hours_to_decide(one, answer_.parallel_jobs));
     if (one.repetitions_abandoned)
       out_.add_paragraph("Its repetitions gave no verdict.");
@@ -280,64 +256,12 @@ class PatchSummaryWriter {
   void write_changed_failure(const PatchDifference& one) {
     out_.add_paragraph(fmt::format("Inconclusive: {} fails later or differently with {}:",
                                    one.example_failed_run.full_name(), subject()));
-    quote(summary_of(one.finding));
+    out_.add_quote(summary_of(one.finding));
     out_.add_paragraph("The base may have this bug too, hidden by its own failure:");
-    quote(one.base_failure);
+    out_.add_quote(one.base_failure);
   }
 
-  /// Writes the verdict if the fuzzer decides it.
-  void write_lead_fuzz_finding(const PatchFuzzResult& result) {
-    using enum PatchFuzzFinding::State;
-    if (result.count(also_on_base) == result.findings.size()) {
-      if (result.failure.empty()) return out_.add_paragraph("Inconclusive: the fuzzer has run no program.");
-      out_.add_paragraph("Inconclusive: the fuzzer did not finish:");
-      return quote(result.failure);
-    }
-    const PatchFuzzFinding& one = *(fuzz_lead_ = &result.findings.front());
-    out_.add_paragraph(one.state == regression
-                           ? "It breaks a program that the fuzzer has found:"
-                           : fmt::format("Inconclusive: the fuzzer has found this with {}:", subject()));
-    quote(one.text);
-    if (one.state == not_compared)
-      return out_.add_paragraph("It has not been repeated on the base, which may have this bug too.");
-    const auto& [without, with] = one.rates;
-    out_.add_paragraph(one.state == masked_on_base
-                           ? "The base may have this bug too, hidden by another failure of the program."
-                           : fmt::format("Repeated, it failed {} of {} times with {}, {} of {} without.",
-                                         with.failed, with.ran, subject(), without.failed, without.ran));
-    write_list(fmt::format("The program, from findings/{}/steps.sh:", one.name), split_lines(one.program));
-  }
-
-  void write_fuzzing(const PatchFuzzResult& result) {
-    using enum PatchFuzzFinding::State;
-    std::vector<std::string> entries;
-    for (const PatchFuzzFinding& one : result.findings)
-      if (&one != fuzz_lead_ && one.state != also_on_base && one.state != not_compared)
-        entries.push_back((one.state == regression ? "broken: " : "inconclusive: ") + one.text);
-    std::string summary =
-        fmt::format("The fuzzer ran {} on {} in {:.0f} s{}.",
-                    format_count_with_noun(static_cast<size_t>(result.programs), "program"),
-                    result.file_system, result.seconds, result.is_clean() ? " and found nothing new" : "");
-    if (const size_t count = result.count(also_on_base); count > 0)
-      summary += fmt::format(" The base has {} of its findings too.", count);
-    if (const size_t count = result.count(not_compared); count > 0)
-      summary += fmt::format(" Not tried on the base: {}.", format_count_with_noun(count, "finding"));
-    size_t skipped = 0;
-    for (const auto& [bug, count] : result.skipped) skipped += static_cast<size_t>(count);
-    if (skipped > 0)
-      summary += fmt::format(" It skipped {} that resembled a known bug or an earlier finding.",
-                             format_count_with_noun(skipped, "failure"));
-    if (result.steered_programs > 0)
-      summary += fmt::format(" {} omitted operations that crash or hang the kernel.",
-                             format_count_with_noun(static_cast<size_t>(result.steered_programs), "program"));
-    if (result.unchecked_volumes > 0)
-      summary += fmt::format(" A failure prevented fsck on {}.",
-                             format_count_with_noun(static_cast<size_t>(result.unchecked_volumes), "volume"));
-    if (!entries.empty())
-      return write_list(fmt::format("{} Seen only with {}:", summary, subject()), entries);
-    out_.request_blank_line();
-    out_.add_paragraph(summary);
-  }
+  void write_lead_fuzz_finding() { fuzz_lead_ = write_fuzz_verdict(out_, *answer_.fuzzing, subject()); }
 
   /// Lists the findings that occurred only on the patched kernel, without duplicates and the most severe
   /// first.
@@ -361,9 +285,9 @@ class PatchSummaryWriter {
           "{} ({}){}: {}", (*one)->test_name, (*one)->finding_counts.count_text(kWithPatch),
           more > 0 ? fmt::format(" and {} more", more) : "", summary_of((*one)->finding_counts.example)));
     }
-    write_list(fmt::format("{} only with {}:",
-                           lead_ != nullptr && lead_->is_regression ? "Also seen" : "Seen", subject()),
-               entries);
+    out_.add_list(fmt::format("{} only with {}:",
+                              lead_ != nullptr && lead_->is_regression ? "Also seen" : "Seen", subject()),
+                  entries);
   }
 
   void write_other_differences() {
@@ -384,7 +308,7 @@ class PatchSummaryWriter {
       }
     for (const std::string& test : found_.failing_tests_not_run_on_base)
       entries.push_back("failed, never reached on the base: " + test);
-    write_list("Other differences:", entries);
+    out_.add_list("Other differences:", entries);
   }
 
   /// Returns the changed lines that no case executed. Adjacent lines of one function form one entry.
@@ -421,11 +345,11 @@ class PatchSummaryWriter {
     if (!has_probe_results() && verdict_ == PatchVerdict::no_difference) return;
     if (!has_probe_results()) return out_.add_paragraph(kCoverageUnknownText);
     const std::string rest = unknown == 0 ? "" : fmt::format(" {} could not be probed.", unknown);
-    if (verdict_ == PatchVerdict::not_run) return write_list("", unexecuted_line_ranges());
+    if (verdict_ == PatchVerdict::not_run) return out_.add_list("", unexecuted_line_ranges());
     const std::string count = fmt::format("Cases ran {} of {} of code.{}", ran,
                                           format_count_with_noun(all.size(), "changed line"), rest);
     if (missed == 0 || max_entries_ == 0) return out_.add_paragraph(count);
-    write_list(count + " Not executed:", unexecuted_line_ranges());
+    out_.add_list(count + " Not executed:", unexecuted_line_ranges());
   }
 
   std::string how_it_applies() const {
@@ -496,7 +420,7 @@ class PatchSummaryWriter {
   const PatchDifference* lead_ = nullptr;
   const PatchFuzzFinding* fuzz_lead_ = nullptr;
   size_t findings_end_ = 0;
-  MailText out_{kMaxSummaryColumns};
+  SummaryText out_{kMaxSummaryColumns, max_entries_};
 };
 
 }  // namespace
