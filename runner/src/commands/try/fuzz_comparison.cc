@@ -12,10 +12,10 @@ bool is_hang(const FuzzFinding& finding) {
   return finding.symptom.ends_with("-hangs") || finding.symptom.starts_with("kernel-hung-task");
 }
 
-/// Which call hangs depends on timing. Other symptoms are compared exactly, because a family such as "any
-/// complaint of fsck" covers many bugs.
+/// Which call hangs depends on timing, but an unmount hangs only after the earlier calls have returned. Other
+/// symptoms are compared exactly, because a family such as "any complaint of fsck" covers many bugs.
 std::string symptom_to_compare(const FuzzFinding& finding) {
-  return is_hang(finding) ? "hangs" : finding.symptom;
+  return is_hang(finding) && finding.symptom != "umount-hangs" ? "hangs" : finding.symptom;
 }
 
 bool is_kernel_report(const FuzzFinding& finding) {
@@ -25,12 +25,12 @@ bool is_kernel_report(const FuzzFinding& finding) {
 /// Returns the number of repetitions on the base that must show a symptom to clear the patches of it. These
 /// symptoms do not name their cause, so a single one may be unrelated.
 ptrdiff_t required_repetitions(const std::string& symptom) {
-  return symptom == "hangs" || symptom == "node-failure" || symptom == "fsck-fails" ? 2 : 1;
+  return symptom.ends_with("hangs") || symptom == "node-failure" || symptom == "fsck-fails" ? 2 : 1;
 }
 
 /// Returns whether the symptom keeps a repetition from reaching its later calls or fsck.
 bool ends_repetition(const std::string& symptom) {
-  return symptom == "hangs" || symptom == "node-failure" || symptom == "mkfs-fails" ||
+  return symptom.ends_with("hangs") || symptom == "node-failure" || symptom == "mkfs-fails" ||
          symptom.starts_with("kernel-") || symptom.starts_with("mount-fails-") ||
          symptom.starts_with("umount-fails-");
 }

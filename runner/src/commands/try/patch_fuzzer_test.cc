@@ -238,7 +238,16 @@ TEST_F(PatchFuzzerTest, RaceOfTheBaseMayChangeItsSymptom) {
             0);
   found_.finding.symptom = "punch-hangs";
   found_.symptoms = {"punch-hangs"};
-  EXPECT_EQ(try_patch(on_base("umount-hangs", "write-hangs")), 0);
+  EXPECT_EQ(try_patch(on_base("read-hangs", "write-hangs")), 0);
+}
+
+TEST_F(PatchFuzzerTest, HangOfTheBaseAtUnmountClearsNoHangOfAnEarlierCall) {
+  found_.finding.symptom = "punch-hangs";
+  found_.symptoms = {"punch-hangs"};
+  EXPECT_EQ(try_patch(on_base("umount-hangs", "punch-hangs")), 4);
+  found_.finding.symptom = "umount-hangs";
+  found_.symptoms = {"umount-hangs"};
+  EXPECT_EQ(try_patch(on_base("umount-hangs", "umount-hangs")), 0);
 }
 
 TEST_F(PatchFuzzerTest, FurtherSymptomWithThePatchIsARegression) {
