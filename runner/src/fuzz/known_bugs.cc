@@ -140,6 +140,10 @@ bool KnownFuzzBug::may_occur_in(const FuzzProgram& program) const {
          std::ranges::all_of(operations, is_in_program);
 }
 
+bool KnownFuzzBug::has_symptom(const std::string& text) const {
+  return static_cast<bool>(Pattern(symptom).match_whole(text));
+}
+
 bool KnownFuzzBug::matches(const FuzzProgram& program, const FuzzFinding& finding) const {
   if (!origin.empty() && origin != finding.origin) return false;
   // A symptom alone would hide every other bug with that symptom. So a bug that needs only plain operations
@@ -149,7 +153,7 @@ bool KnownFuzzBug::matches(const FuzzProgram& program, const FuzzFinding& findin
     return false;
   // std::regex recurses for each character of a match.
   constexpr size_t kMaxDetailBytes = 2000;
-  return may_occur_in(program) && Pattern(symptom).match_whole(finding.symptom) &&
+  return may_occur_in(program) && has_symptom(finding.symptom) &&
          Pattern(detail).find_first(finding.detail.substr(0, kMaxDetailBytes));
 }
 

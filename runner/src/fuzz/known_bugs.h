@@ -25,6 +25,7 @@ struct KnownFuzzBug {
   bool may_occur_in(const FuzzProgram& program) const;
   /// Returns whether each occurrence costs the volume or the nodes, and has a trigger that can be avoided.
   bool is_costly() const;
+  bool has_symptom(const std::string& text) const;
   bool matches(const FuzzProgram& program, const FuzzFinding& finding) const;
   /// Returns the program without the first of `operations`. If that still fails, it shows another bug.
   FuzzProgram without_trigger(const FuzzProgram& program) const;

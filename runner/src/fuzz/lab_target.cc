@@ -103,12 +103,17 @@ std::vector<FuzzFinding> LabFuzzTarget::watch(const std::function<void(std::vect
   // After a file system error, a new volume is enough. Most other reports are printed only once per boot.
   for (const CaseKernelReport& report : std::span(reports).subspan(seen_reports_))
     is_usable_ = is_usable_ && is_file_system_error(report) && !lab_.record().interrupt_error();
-  if (const std::optional<FuzzFinding> finding = first_kernel_finding(
-          reports, std::exchange(seen_reports_, reports.size()), reports_before_failed_reads_))
-    found.insert(found.begin(), *finding);
-  else if (failure)
+  const size_t first_new = std::exchange(seen_reports_, reports.size());
+  const std::optional<FuzzFinding> first =
+      first_kernel_finding(reports, first_new, reports_before_failed_reads_);
+  // A file system error must not hide a crash or a hang that follows it.
+  const std::optional<FuzzFinding> crash = first_kernel_finding(reports, first_new, 0);
+  if (crash)
+    found.insert(found.begin(), *crash);
+  else if (failure && !(first && lab_.record().interrupt_error()))
     found.push_back(failure->kind() == ErrorKind::timeout ? describe_hang()
                                                           : FuzzFinding{"node-failure", failure->what()});
+  if (first != crash) found.insert(found.begin(), *first);
   return found;
 }
 

@@ -16,6 +16,8 @@ struct TargetLost {};
 
 enum class Isolation { same_volume, new_volume };
 
+constexpr int kMaxAttempts = 3;
+
 bool needs_fsck(const std::string& symptom) {
   return symptom.starts_with("fsck-") || symptom.starts_with("quota-check-") || symptom == "wrong-quota";
 }
@@ -25,6 +27,17 @@ bool is_confined_to_program(const FuzzSuspect& suspect) {
   const std::string& symptom = suspect.finding.symptom;
   return !suspect.ends_lab && !needs_fsck(symptom) && !symptom.starts_with("kernel-") &&
          !contains(symptom, "mount") && !symptom.starts_with("mkfs");
+}
+
+/// Returns whether a known bug is told from others by running the program without its trigger.
+bool has_trigger_test(const FuzzSuspect& suspect) {
+  return is_confined_to_program(suspect) || suspect.finding.symptom == "wrong-quota";
+}
+
+/// Returns whether the finding is a failure of a node, and not a wrong result or a complaint of fsck.
+bool is_node_failure(const std::string& symptom) {
+  return symptom.starts_with("kernel-") || symptom.ends_with("-hangs") || symptom == "node-failure" ||
+         symptom.starts_with("umount-fails-");
 }
 
 /// A new directory on a used volume saves most of the time of a candidate.
@@ -90,9 +103,8 @@ class FuzzSearch {
   void note_failures(const FuzzProgram& program, const std::vector<FuzzFinding>& findings,
                      const std::string& expected_symptom) {
     for (const FuzzFinding& finding : findings)
-      if (const std::string& symptom = finding.symptom;
-          symptom_family(symptom) != symptom_family(expected_symptom) &&
-          (symptom.starts_with("kernel-") || symptom.ends_with("-hangs") || symptom == "node-failure"))
+      if (is_node_failure(finding.symptom) && finding.symptom != expected_symptom &&
+          !(finding.symptom.ends_with("-hangs") && expected_symptom.ends_with("-hangs")))
         side_findings_.push_back({program, runner_.history(), finding, !runner_.is_usable()});
   }
 
@@ -104,7 +116,15 @@ class FuzzSearch {
 
   void queue_side_findings() {
     for (const FuzzSuspect& suspect : std::exchange(side_findings_, {}))
-      if (!is_queued(suspect.finding)) job_.suspects.push_back(suspect);
+      if (!is_queued(suspect.finding) && !count_if_known(suspect.program, suspect.finding))
+        job_.suspects.push_back(suspect);
+  }
+
+  bool count_if_known(const FuzzProgram& program, const FuzzFinding& finding) {
+    const auto known = std::ranges::find_if(
+        job_.known, [&](const KnownFuzzBug& one) { return one.matches(program, finding); });
+    if (known != job_.known.end()) ++job_.counters.hits[known->bug];
+    return known != job_.known.end();
   }
 
   void leave_volume() { note_failures(runner_.history(), runner_.finish_volume(false), ""); }
@@ -193,22 +213,25 @@ class FuzzSearch {
     const FuzzProgram history = runner_.history();
     const FuzzProgram failed = program;
     const bool ends_lab = !runner_.is_usable();
+    bool follows_node_failure = false;
     for (const FuzzFinding& finding : findings) {
+      // A crash or a hang after a file system error may be a bug of its own in the error path.
+      if (follows_node_failure && !is_node_failure(finding.symptom)) continue;
       if (is_queued(finding)) return;
       job_.suspects.push_back({failed, history, finding, ends_lab});
       if (!is_known(job_.suspects.back())) return;
       job_.suspects.pop_back();
-      if (finding.symptom.starts_with("kernel-") || ends_lab) return;
+      follows_node_failure = follows_node_failure || finding.symptom.starts_with("kernel-") || ends_lab;
     }
   }
 
-  /// Returns the finding of the candidate that has the suspect's symptom. Each candidate runs only once for
+  /// Returns the findings of the candidate that have the suspect's symptom. Each candidate runs only once for
   /// each value of `attempt`.
-  std::optional<FuzzFinding> try_candidate(FuzzSuspect& suspect, const FuzzProgram& candidate,
-                                           Isolation isolation, int attempt = 0) {
+  std::vector<FuzzFinding> try_candidate(FuzzSuspect& suspect, const FuzzProgram& candidate,
+                                         Isolation isolation, int attempt = 0) {
     const std::string key = outcome_key(candidate, isolation, attempt);
     if (!suspect.outcomes.contains(key)) {
-      if (is_reducing_ && has_cost_too_much(suspect)) return std::nullopt;
+      if (is_reducing_ && has_cost_too_much(suspect)) return {};
       if (!runner_.is_usable()) throw TargetLost();
       suspect.outcomes[key] = isolation == Isolation::same_volume
                                   ? runner_.run(candidate)
@@ -218,8 +241,26 @@ class FuzzSearch {
       progress(
           fmt::format("shrinking {}, {} operations", suspect.finding.symptom, candidate.operations.size()));
     }
+    std::vector<FuzzFinding> out;
     for (const FuzzFinding& finding : suspect.outcomes[key])
-      if (has_symptom_of(finding, suspect) && finding.origin == suspect.finding.origin) return finding;
+      if (has_symptom_of(finding, suspect) && finding.origin == suspect.finding.origin)
+        out.push_back(finding);
+    return out;
+  }
+
+  /// Returns the suspect's finding if the candidate shows it again. A known bug with the same symptom does
+  /// not count, because the shrinker would follow that bug and lose the new one.
+  std::optional<FuzzFinding> reproduce(FuzzSuspect& suspect, const FuzzProgram& candidate,
+                                       Isolation isolation, int attempt) {
+    for (const FuzzFinding& finding : try_candidate(suspect, candidate, isolation, attempt)) {
+      const auto is_other_bug = [&](const KnownFuzzBug& known) {
+        return !(known.detail.empty() && known.operations.empty()) && known.matches(candidate, finding) &&
+               (has_trigger_test(suspect) || !known.matches(suspect.history, suspect.finding));
+      };
+      // The numbers in a message of fsck become those of a known bug only when the program is small.
+      if (finding.symptom.starts_with("fsck-") || std::ranges::none_of(job_.known, is_other_bug))
+        return finding;
+    }
     return std::nullopt;
   }
 
@@ -228,19 +269,30 @@ class FuzzSearch {
         .substr(0, 16);
   }
 
+  /// A run in which a node has failed may have ended before the symptom could show, so it is repeated.
+  std::vector<FuzzFinding> try_without_trigger(FuzzSuspect& suspect, const FuzzProgram& reduced) {
+    const Isolation isolation = isolation_for(suspect);
+    for (int attempt = 0; attempt < kMaxAttempts; ++attempt) {
+      std::vector<FuzzFinding> found = try_candidate(suspect, reduced, isolation, attempt);
+      if (!found.empty() ||
+          std::ranges::none_of(suspect.outcomes.at(outcome_key(reduced, isolation, attempt)), is_node_failure,
+                               &FuzzFinding::symptom))
+        return found;
+    }
+    return {};
+  }
+
   /// If the program also fails without the trigger of a known bug, the suspect continues without that
   /// trigger.
   bool is_known(FuzzSuspect& suspect) {
     for (const KnownFuzzBug& known : job_.known) {
       if (!known.matches(suspect.program, suspect.finding)) continue;
-      if (!known.operations.empty() &&
-          (is_confined_to_program(suspect) || suspect.finding.symptom == "wrong-quota")) {
+      if (!known.operations.empty() && has_trigger_test(suspect) &&
+          !known.is_failure_of_trigger(suspect.finding)) {
         const FuzzProgram reduced = known.without_trigger(suspect.program);
-        if (const auto other = known.is_failure_of_trigger(suspect.finding)
-                                   ? std::nullopt
-                                   : try_candidate(suspect, reduced, isolation_for(suspect))) {
+        if (const auto others = try_without_trigger(suspect, reduced); !others.empty()) {
           suspect.program = reduced;
-          suspect.finding = *other;
+          suspect.finding = others.front();
           return is_known(suspect);
         }
       }
@@ -252,13 +304,12 @@ class FuzzSearch {
 
   /// Returns nothing if the program does not fail again, or if its shrunk form fails only on a used volume.
   std::optional<ShrunkFinding> shrink(FuzzSuspect& suspect, const FuzzProgram& program, Isolation isolation) {
-    constexpr int kMaxAttempts = 3;
     // A time that was not updated shows only if the kernel's clock has ticked, which is the less likely the
     // shorter the program gets.
     const bool needs_tick = suspect.finding.symptom.ends_with("time");
     const auto failing_attempt = [&](const FuzzProgram& candidate, Isolation where, int attempts) {
       for (int attempt = 0; attempt < attempts; ++attempt)
-        if (try_candidate(suspect, candidate, where, attempt)) return attempt;
+        if (reproduce(suspect, candidate, where, attempt)) return attempt;
       return -1;
     };
     const int first =
@@ -272,7 +323,7 @@ class FuzzSearch {
     const int last = failing_attempt(smallest, Isolation::new_volume, (needs_tick ? 4 : 1) * kMaxAttempts);
     if (last < 0) return std::nullopt;
     ShrunkFinding out{.program = smallest,
-                      .finding = *try_candidate(suspect, smallest, Isolation::new_volume, last),
+                      .finding = *reproduce(suspect, smallest, Isolation::new_volume, last),
                       .original_length = std::ssize(program.operations),
                       .is_reproducible = true};
     out.symptoms = {out.finding.symptom};
@@ -281,31 +332,44 @@ class FuzzSearch {
     return out;
   }
 
+  /// Returns the history without the triggers of known bugs that would show the symptom in another program.
+  FuzzProgram history_without_known_bugs(const FuzzSuspect& suspect) const {
+    if (!has_trigger_test(suspect)) return suspect.history;
+    FuzzProgram out{suspect.history.volume};
+    for (const std::vector<FuzzOperation>& operations : split_into_parts(suspect.history.operations)) {
+      FuzzProgram part{out.volume, operations};
+      for (const KnownFuzzBug& known : job_.known)
+        if (!known.operations.empty() && known.has_symptom(suspect.finding.symptom) &&
+            known.may_occur_in(part) && !known.may_occur_in(suspect.program))
+          part = known.without_trigger(part);
+      if (!part.operations.empty()) append_part(out.operations, part.operations);
+    }
+    return out;
+  }
+
   ShrunkFinding shrink(FuzzSuspect& suspect) {
     std::optional<ShrunkFinding> out;
     if (isolation_for(suspect) == Isolation::same_volume)
       out = shrink(suspect, suspect.program, Isolation::same_volume);
     if (!out) out = shrink(suspect, suspect.program, Isolation::new_volume);
-    if (!out) out = shrink(suspect, suspect.history, Isolation::new_volume);
-    return out.value_or(ShrunkFinding{suspect.history,
-                                      suspect.finding,
-                                      {suspect.finding.symptom},
-                                      std::ssize(suspect.history.operations),
-                                      false});
+    if (out) return *out;
+    const FuzzProgram history = history_without_known_bugs(suspect);
+    return shrink(suspect, history, Isolation::new_volume)
+        .value_or(ShrunkFinding{
+            history, suspect.finding, {suspect.finding.symptom}, std::ssize(history.operations), false});
   }
 
   void shrink_suspects() {
     is_shrinking_ = true;
     queue_side_findings();
     for (; !job_.suspects.empty(); job_.suspects.pop_front()) {
-      if (is_known(job_.suspects.front())) continue;
-      const ShrunkFinding shrunk = shrink(job_.suspects.front());
-      const auto known = std::ranges::find_if(
-          job_.known, [&](const KnownFuzzBug& one) { return one.matches(shrunk.program, shrunk.finding); });
-      if (known != job_.known.end()) {
-        ++job_.counters.hits[known->bug];
+      FuzzSuspect& suspect = job_.suspects.front();
+      if (is_known(suspect)) continue;
+      const ShrunkFinding shrunk = shrink(suspect);
+      // The other programs of a history can damage the volume, but do not explain a wrong result.
+      if ((shrunk.is_reproducible || !has_trigger_test(suspect)) &&
+          count_if_known(shrunk.program, shrunk.finding))
         continue;
-      }
       std::ranges::copy(predicates_for(name_of(shrunk), shrunk), std::back_inserter(job_.known));
       job_.shrunk.push_back(shrunk);
     }

@@ -43,6 +43,23 @@ class BuggyTarget : public HostFuzzTarget {
   bool is_armed_ = false;
 };
 
+/// A target whose findings are a function of the calls. It stays usable after a hang.
+class ScriptedTarget : public HostFuzzTarget {
+ public:
+  using Script = std::function<std::vector<FuzzFinding>(const std::set<Op>&)>;
+  explicit ScriptedTarget(Script script) : script_(std::move(script)) {}
+  std::vector<FuzzFinding> run(std::span<const FuzzCall> calls,
+                               std::vector<FuzzCallResult>& results) override {
+    HostFuzzTarget::run(calls, results);
+    std::set<Op> kinds;
+    for (const FuzzCall& call : calls) kinds.insert(call.operation.kind);
+    return script_(kinds);
+  }
+
+ private:
+  const Script script_;
+};
+
 /// None of these operations can make a file inaccessible to an ordinary user.
 FuzzSearchOptions small_search() {
   FuzzSearchOptions out{.programs_per_volume = 6};
@@ -225,6 +242,102 @@ TEST(FuzzSearch, AFindingThatDoesNotComeAgainKeepsItsHistory) {
   EXPECT_EQ(job.shrunk[0].program, history);
 }
 
+TEST(FuzzSearch, ShrinkingDoesNotAddTheTriggerOfAKnownBug) {
+  BuggyTarget target({Op::write, Op::truncate});
+  const FuzzProgram program = parse_fuzz_program("volume ocfs2\nnode1 truncate a size=5");
+  FuzzJob job{.known = {{.bug = "old",
+                         .file_system = "ocfs2",
+                         .symptom = "wrong-link-count",
+                         .operations = {"write"}}},
+              .suspects = {{program, program, {"wrong-link-count", ""}}}};
+  run_fuzz_job(target, job, {});
+  ASSERT_THAT(job.shrunk, SizeIs(1));
+  EXPECT_EQ(name_of(job.shrunk[0]), "wrong-link-count-truncate");
+}
+
+TEST(FuzzSearch, ShrinkingDoesNotTurnAHangIntoAKnownOne) {
+  ScriptedTarget target([](const std::set<Op>& kinds) {
+    return std::vector{kinds.contains(Op::flock) ? FuzzFinding{"flock-hangs", "new stack"}
+                                                 : FuzzFinding{"umount-hangs", "old stack"}};
+  });
+  const FuzzProgram program = parse_fuzz_program("volume ocfs2\nnode1 close a\nnode1 flock a level=1");
+  FuzzJob job{.known = {{.bug = "old", .file_system = "ocfs2", .symptom = "umount-hangs", .detail = "old"}},
+              .suspects = {{program, program, {"flock-hangs", "new stack"}, true}}};
+  run_fuzz_job(target, job, {});
+  ASSERT_THAT(job.shrunk, SizeIs(1));
+  EXPECT_EQ(job.shrunk[0].finding.symptom, "flock-hangs");
+}
+
+TEST(FuzzSearch, AKnownBugOfAnEarlierProgramDoesNotExplainARareFinding) {
+  BuggyTarget target({Op::flock});
+  const FuzzProgram program = parse_fuzz_program("volume ocfs2\nnode1 truncate a size=5");
+  const FuzzProgram history =
+      parse_fuzz_program("volume ocfs2\nnode1 flock a level=1\nnext-program\nnode1 truncate a size=5");
+  FuzzJob job{.known = {{.bug = "old",
+                         .file_system = "ocfs2",
+                         .symptom = "wrong-link-count",
+                         .operations = {"flock"}}},
+              .suspects = {{program, history, {"wrong-link-count", ""}}}};
+  run_fuzz_job(target, job, {});
+  ASSERT_THAT(job.shrunk, SizeIs(1));
+  EXPECT_FALSE(job.shrunk[0].is_reproducible);
+  // Otherwise `o2lab try` would see the symptom on the base too.
+  EXPECT_FALSE(job.shrunk[0].program.contains(Op::flock));
+}
+
+TEST(FuzzSearch, AKnownErrorHidesItsConsequencesButNotACrash) {
+  ScriptedTarget target([](const std::set<Op>&) {
+    return std::vector<FuzzFinding>{{"kernel-OCFS2-ERROR", "old"}, {"lost-data", ""}, {"kernel-BUG", ""}};
+  });
+  FuzzJob job =
+      small_job({{.bug = "old", .file_system = "ocfs2", .symptom = "kernel-OCFS2-ERROR", .detail = "old"}});
+  job.ends_at_finding = true;
+  run_fuzz_job(target, job, small_search());
+  ASSERT_THAT(job.shrunk, SizeIs(1));
+  EXPECT_EQ(job.shrunk[0].finding.symptom, "kernel-BUG");
+}
+
+TEST(FuzzSearch, ARunThatAKnownHangHasEndedDoesNotShowThatATriggerIsNeeded) {
+  int runs = 0;
+  ScriptedTarget target([&](const std::set<Op>&) {
+    return std::vector{++runs == 1 ? FuzzFinding{"umount-hangs", "old"} : FuzzFinding{"lost-data", ""}};
+  });
+  const FuzzProgram program = parse_fuzz_program("volume ocfs2\nnode1 flock a level=1\nnode1 close a");
+  FuzzJob job{.known = {{.bug = "a", .file_system = "ocfs2", .symptom = "lost-data", .operations = {"flock"}},
+                        {.bug = "b", .file_system = "ocfs2", .symptom = "umount-hangs", .detail = "old"}},
+              .suspects = {{program, program, {"lost-data", ""}}}};
+  run_fuzz_job(target, job, {});
+  EXPECT_THAT(job.shrunk, SizeIs(1));
+}
+
+TEST(FuzzSearch, TheUnmountAfterACandidateIsJudgedLikeAnyOther) {
+  class FailingUnmount : public HostFuzzTarget {
+   public:
+    explicit FailingUnmount(std::string symptom) : symptom_(std::move(symptom)) {}
+    std::vector<FuzzFinding> finish_volume(bool) override {
+      is_usable_ = false;
+      return {{symptom_, "old"}};
+    }
+    bool is_usable() const override { return is_usable_; }
+
+   private:
+    const std::string symptom_;
+    bool is_usable_ = true;
+  };
+  const auto suspects_after = [](const std::string& symptom) {
+    FailingUnmount target(symptom);
+    const FuzzProgram program = parse_fuzz_program("volume ocfs2\nnode1 flock a level=1\nnode1 close a");
+    FuzzJob job{
+        .known = {{.bug = "a", .file_system = "ocfs2", .symptom = "lost-data", .operations = {"flock"}},
+                  {.bug = "b", .file_system = "ocfs2", .symptom = "umount-hangs", .detail = "old"}},
+        .suspects = {{program, program, {"lost-data", ""}}}};
+    run_fuzz_job(target, job, {});
+    return job.suspects.size();
+  };
+  EXPECT_EQ(suspects_after("umount-hangs"), 0U);
+  EXPECT_EQ(suspects_after("umount-fails-EBUSY"), 1U);
+}
+
 TEST(FuzzRunner, AProgramCannotUseTheFileHandlesOfAnEarlierOne) {
   HostFuzzTarget target;
   FuzzRunner runner(target);
@@ -300,6 +413,19 @@ TEST(ShrunkFindings, TheOtherOperationsOfAProgramWithAKillDoNotMakeAnotherBug) {
   EXPECT_TRUE(is_duplicate_of(first, finding("cluster=8192\nnode1 acl a\nnode1 kill", "wrong-quota")));
   EXPECT_FALSE(is_duplicate_of(first, finding("\nnode1 acl a\nnode1 kill", "lost-data")));
   EXPECT_FALSE(is_duplicate_of(first, finding("\nnode1 acl a", "wrong-quota")));
+  // The acl may be left only because the shrinking has ended early, but the kill is needed.
+  const ShrunkFinding with_kill = finding("\nnode1 acl a\nnode1 kill", "wrong-quota");
+  const ShrunkFinding without_kill = finding("\nnode1 acl a", "wrong-quota");
+  EXPECT_FALSE(is_duplicate_of(without_kill, with_kill));
+  EXPECT_FALSE(is_duplicate_of(with_kill, without_kill));
+  const ShrunkFinding orphan = finding("\nnode1 unlink a\nnode1 kill", "fsck-orphan");
+  EXPECT_TRUE(is_duplicate_of(orphan, finding("\nnode1 acl a\nnode1 kill", "fsck-orphan")));
+  EXPECT_FALSE(is_duplicate_of(orphan, finding("\nnode1 acl a\nnode1 kill", "fsck-DUP_CLUSTERS_CLONE")));
+}
+
+TEST(ShrunkFindings, ANameRepeatsNeitherDashesNorTheWordKernel) {
+  EXPECT_EQ(name_of({.program = {}, .finding = {"kernel-kernel-BUG-in-__ocfs2_cluster_unlock", ""}}),
+            "kernel-bug-in-ocfs2-cluster-unlock");
 }
 
 TEST(ShrunkFindings, OneCorruptionThatTripsSeveralChecksIsOneBug) {

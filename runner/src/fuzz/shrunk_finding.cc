@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/pattern.h"
 #include "base/strings.h"
 
 namespace o2lab {
@@ -19,13 +20,25 @@ bool is_crash(const std::string& symptom) {
   return symptom.starts_with("kernel-") && !is_damage(symptom);
 }
 
+/// A program with a kill is not shrunk fully, so its other operations do not show that two bugs are the same.
+bool is_other_bug_despite_its_operations(const ShrunkFinding& with_kill, const ShrunkFinding& other) {
+  if (!with_kill.is_reproducible || !with_kill.program.contains(Op::kill) ||
+      !with_kill.finding.origin.empty())
+    return false;
+  if (!other.program.contains(Op::kill) && !other.program.contains(Op::power_cut)) return true;
+  return with_kill.finding.symptom.starts_with("fsck-") &&
+         std::ranges::count(other.symptoms, with_kill.finding.symptom) == 0 &&
+         std::ranges::count(with_kill.symptoms, other.finding.symptom) == 0;
+}
+
 }  // namespace
 
 std::string name_of(const ShrunkFinding& shrunk) {
   constexpr size_t kMaxNameLength = 44;
-  std::string out = lower_case(shrunk.finding.symptom).substr(0, kMaxNameLength);
-  std::ranges::replace(out, '_', '-');
-  out = trimmed(out, "-");
+  static const Pattern separators("[-_]+"), kernel_twice("^kernel-kernel-");
+  std::string out =
+      kernel_twice.replace_all(separators.replace_all(lower_case(shrunk.finding.symptom), "-"), "kernel-");
+  out = trimmed(out.substr(0, kMaxNameLength), "-");
   std::set<Op, std::greater<>> kinds;
   for (const FuzzOperation& one : shrunk.program.operations)
     if (shrunk.is_reproducible && one.kind >= Op::truncate && one.kind < Op::remove_all)
@@ -58,6 +71,9 @@ std::vector<KnownFuzzBug> predicates_for(const std::string& name, const ShrunkFi
 bool is_duplicate_of(const ShrunkFinding& earlier, const ShrunkFinding& shrunk) {
   if (is_crash(shrunk.finding.symptom) &&
       (earlier.finding.symptom != shrunk.finding.symptom || earlier.finding.origin != shrunk.finding.origin))
+    return false;
+  if (is_other_bug_despite_its_operations(earlier, shrunk) ||
+      is_other_bug_despite_its_operations(shrunk, earlier))
     return false;
   const auto shows_symptom_of = [](const ShrunkFinding& one, const ShrunkFinding& other) {
     return std::ranges::count(one.symptoms, symptom_family(other.finding.symptom), symptom_family) > 0;
