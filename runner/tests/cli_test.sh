@@ -181,6 +181,10 @@ refused 'fuzz: a bad time' 2 'invalid duration' fuzz --time soon
 refused 'fuzz: an unknown file system' 2 'not a supported file system' fuzz --fs ext4
 refused 'fuzz: an unknown kernel to compare with' 2 '--against nosuch: no such flavour' fuzz --against nosuch
 refused 'fuzz: nothing to resume' 2 'there is no fuzz.json' fuzz --resume "$tmp"
+mkdir "$tmp/fuzzed"
+echo '{"schema": 1, "settings": {"kernel": "stock", "seconds": 3600}, "elapsed_seconds": 3600, "job_count": 1, "counters": {},
+  "suspects": [], "learned": [], "bugs": []}' >"$tmp/fuzzed/fuzz.json"
+refused 'fuzz: no time left to resume' 2 'already searched for 3600 s' fuzz --resume "$tmp/fuzzed" --time 10m
 refused 'bisect: several cases' 2 'more than one case' bisect 'Storage.*'
 refused 'bisect: --cases' 2 'more than one case' bisect --cases 'Storage.*'
 refused 'bisect: --good after --bad' 2 '--good must be earlier in the series than --bad' bisect --good 01 --bad none "$any"

@@ -38,6 +38,19 @@ void remove_recordings(const fs::path& run_dir, CaseResult& result) {
   });
 }
 
+std::string html_of_finding(const FuzzBug& bug, const std::string& reference) {
+  std::string status = status_of(bug, reference);
+  if (!bug.other_symptoms.empty())
+    status += fmt::format("; also seen as {}", fmt::join(bug.other_symptoms, ", "));
+  return fmt::format(
+      R"(<h3>{0}</h3><p>{1}<br>{2}. <a href="findings/{0}/report.txt">report.txt</a>, )"
+      R"(<a href="findings/{0}/steps.sh">steps.sh</a></p>{3})",
+      escape_html(bug.name), escape_html(first_line(bug.shrunk.finding.detail)), escape_html(status),
+      bug.shrunk.is_reproducible
+          ? "<pre>" + escape_html(text_of(bug.shrunk.program)) + "</pre>"
+          : "<p>It could not be shrunk. The script has the programs of its volume, without the triggers of known bugs with this symptom.</p>");
+}
+
 }  // namespace
 
 FuzzStrategy::FuzzStrategy(const RunOptions& run, FuzzState state, Options options)
@@ -188,7 +201,7 @@ void FuzzStrategy::on_replay_result(const Running& what, const nlohmann::json& o
                           .kind = FindingKind::check});
 }
 
-std::string FuzzStrategy::summary() const {
+std::string FuzzStrategy::counters_text() const {
   const FuzzCounters& counters = state_.counters;
   std::string out = fmt::format(
       "fuzzed    {} programs on {} volumes in {:.0f} s, {:.0f} operations/s; {:.0f} % of the time for shrinking\n",
@@ -216,25 +229,36 @@ std::string FuzzStrategy::summary() const {
   if (counters.unchecked_volumes > 0)
     out += fmt::format("no fsck   on {} of {} volumes, because of an earlier failure\n",
                        counters.unchecked_volumes, counters.volumes);
+  std::set<std::string> unshrunk;
+  for (const FuzzSuspect& suspect : state_.suspects) unshrunk.insert(suspect.finding.symptom);
+  if (!unshrunk.empty())
+    out += fmt::format("unshrunk  {} finding{}, which --resume shrinks: {}\n", state_.suspects.size(),
+                       state_.suspects.size() == 1 ? "" : "s", fmt::join(unshrunk, ", "));
+  return out;
+}
+
+std::string FuzzStrategy::summary() const {
+  std::string out = counters_text();
   for (const FuzzBug& bug : state_.bugs) {
     out += fmt::format("finding   {}: {}\n", bug.name, status_of(bug, options_.reference_label));
     for (const std::string& symptom : bug.other_symptoms)
       out += fmt::format("          also seen as {}\n", symptom);
   }
-  if (!state_.suspects.empty()) out += fmt::format("unshrunk  {} more findings\n", state_.suspects.size());
   return out;
+}
+
+std::string FuzzStrategy::html_section() const {
+  std::string out = fmt::format(
+      "<section><h2>Fuzzing: {} distinct finding{}</h2><p>Each case Fuzz.Search is a part of the search, and passes "
+      "whatever it finds. Each finding is then repeated on new nodes, as a case with its own name.</p><pre>{}</pre>",
+      state_.bugs.size(), state_.bugs.size() == 1 ? "" : "s", escape_html(counters_text()));
+  for (const FuzzBug& bug : state_.bugs) out += html_of_finding(bug, options_.reference_label);
+  return out + "</section>";
 }
 
 Strategy::Conclusion FuzzStrategy::conclude(WorkerPool& pool) {
   std::vector<CaseResult>& cases = pool.result().cases;
   std::erase_if(cases, [](const CaseResult& one) { return one.name.ends_with(kReferenceSuffix); });
-  std::string html = "<section><h2>Fuzzing</h2><pre>" + escape_html(summary()) + "</pre>";
-  for (const FuzzBug& bug : state_.bugs) {
-    if (bug.shrunk.is_reproducible)
-      html += fmt::format(R"(<h3><a href="findings/{0}/report.txt">{0}</a></h3><p>{1}</p><pre>{2}</pre>)",
-                          escape_html(bug.name), escape_html(first_line(bug.shrunk.finding.text())),
-                          escape_html(text_of(bug.shrunk.program)));
-  }
   const bool has_findings = !state_.bugs.empty();
   const bool has_errors = std::ranges::any_of(cases, &CaseResult::failed);
   const std::string folders =
@@ -243,7 +267,7 @@ Strategy::Conclusion FuzzStrategy::conclude(WorkerPool& pool) {
                   : has_errors                    ? 3
                   : state_.counters.programs == 0 ? 4
                                                   : 0,
-          .html_section = html + "</section>",
+          .html_section = html_section(),
           .print_summary = false,
           .text = fmt::format("{}{}report    {}\n", summary(), folders, (run_dir_ / "index.html").native()),
           .out = options_.out,

@@ -48,7 +48,9 @@ class FuzzStrategy : public Strategy {
   void on_replay_result(const Running& what, const nlohmann::json& output, CaseResult& result);
   void update_elapsed_time();
   void show_status();
+  std::string counters_text() const;
   std::string summary() const;
+  std::string html_section() const;
   bool has_found_enough() const { return options_.ends_at_finding && state_.bugs.size() > resumed_bugs_; }
 
   const RunOptions& run_;

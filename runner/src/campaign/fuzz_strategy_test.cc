@@ -98,6 +98,12 @@ TEST_F(FuzzStrategyTest, AFindingThatIsNotConfirmedStillFailsTheRun) {
   EXPECT_THAT(end.text, HasSubstr("did not fail again on new nodes"));
 }
 
+TEST_F(FuzzStrategyTest, TheHtmlReportLinksToTheScriptOfEveryFinding) {
+  ShrunkFinding rare = finding_of("lost-data", "node1 punch a length=1");
+  rare.is_reproducible = false;
+  EXPECT_THAT(fuzz({rare}, everywhere).html_section, HasSubstr(R"(href="findings/lost-data/steps.sh")"));
+}
+
 TEST_F(FuzzStrategyTest, ResumingKeepsTheWorkOfAJobThatWasKilled) {
   FuzzState state{{.seed = 3, .shard_index = 1, .shard_count = 2}};
   FuzzJob job = state.next_job({}, 60);

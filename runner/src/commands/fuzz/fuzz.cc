@@ -131,6 +131,11 @@ Exit: 0 no findings but those of known bugs, 1 a new finding, 3 host error, 4 no
         arguments.file_system, run.flavour,    reference_kernel_for(arguments), run.seed, 600, shard.index,
         shard.total,           arguments.nodes};
   if (arguments.time) state.settings.seconds = to_seconds(*arguments.time);
+  if (resume.was_given() && state.elapsed_seconds >= state.settings.seconds && state.suspects.empty() &&
+      state.bugs.empty())
+    fail(ErrorKind::input,
+         "--resume {}: the run has already searched for {:.0f} s: set a longer total with --time",
+         arguments.resume_dir.native(), state.elapsed_seconds);
   return run_supervised([&](const StopFd& stop) { return run_fuzz(arguments, state, stop); });
 }
 
