@@ -1,9 +1,28 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "campaign/fuzz_case.h"
 
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
 #include "campaign/bug_folder.h"
 
 namespace o2lab {
+
+int run_fuzz_job_with_restarts(FuzzTarget& target, FuzzJob& job, const FuzzSearchOptions& options,
+                               const std::function<void()>& restart_nodes) {
+  int restarts = 0;
+  for (int without_progress = 0; without_progress < kMaxFuzzRestarts; ++restarts) {
+    const int64_t first_volume = job.next_volume;
+    run_fuzz_job(target, job, options);
+    without_progress = job.next_volume == first_volume ? without_progress + 1 : 0;
+    if (target.is_usable() || std::ranges::any_of(job.suspects, &FuzzSuspect::ends_lab)) break;
+    const HostClock::time_point start = HostClock::now();
+    restart_nodes();
+    job.counters.search_seconds += to_seconds(HostClock::now() - start);
+  }
+  return restarts;
+}
 
 void fuzz_in_case(Lab& lab, const FuzzCaseLimits& limits, FuzzSearchOptions options) {
   FuzzJob job{.file_system = lab.spec().file_system,
@@ -12,12 +31,15 @@ void fuzz_in_case(Lab& lab, const FuzzCaseLimits& limits, FuzzSearchOptions opti
               .seconds = to_seconds(limits.host_time),
               .known = load_known_fuzz_bugs(default_known_fuzz_bugs_file())};
   job.known.insert(job.known.end(), limits.ignored.begin(), limits.ignored.end());
-  options.always_avoids_known_crashes = true;  // a case cannot replace its nodes
+  options.always_avoids_known_crashes = true;  // each one costs a boot of all nodes
   options.on_progress = [&](const std::string& text) { lab.record().set_step(text); };
   // Kernel reports become findings of the job, which tells the known ones apart.
   lab.record().tolerate_reports("");
   LabFuzzTarget target(lab);
-  run_fuzz_job(target, job, options);
+  const int restarts = run_fuzz_job_with_restarts(target, job, options, [&] {
+    lab.step("restart the nodes after a known bug");
+    target.restart_nodes();
+  });
   target.leave_clean_volume();
   for (const FuzzSuspect& suspect : job.suspects) job.shrunk.push_back({suspect.history, suspect.finding});
   for (const ShrunkFinding& shrunk : job.shrunk) {
@@ -27,10 +49,15 @@ void fuzz_in_case(Lab& lab, const FuzzCaseLimits& limits, FuzzSearchOptions opti
                                               shrunk.is_reproducible ? text_of(shrunk.program) : "",
                                               (dir / "steps.sh").native()));
   }
-  if (job.shrunk.empty() && !target.is_usable())
+  std::vector<std::string> hits;
+  for (const auto& [bug, count] : job.counters.hits) hits.push_back(fmt::format("{} ({})", bug, count));
+  if (restarts > 0)
+    lab.record().warn(
+        {fmt::format("known bugs have taken nodes down {} time{} in {} volumes; all recognised findings: {}",
+                     restarts, restarts == 1 ? "" : "s", job.counters.volumes, fmt::join(hits, ", "))});
+  if (job.shrunk.empty() && job.counters.programs == 0)
     lab.record().fail(FailureClass::expectation,
-                      fmt::format("a known bug has taken a node down and ended the search after {} programs",
-                                  job.counters.programs));
+                      fmt::format("no program has run, because of known bugs: {}", fmt::join(hits, ", ")));
   lab.record().add_metric("fuzz_programs", static_cast<double>(job.counters.programs));
   lab.record().add_metric("fuzz_calls", static_cast<double>(job.counters.calls));
 }

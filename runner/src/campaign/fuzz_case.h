@@ -14,9 +14,17 @@ struct FuzzCaseLimits {
   std::vector<KnownFuzzBug> ignored = {};  ///< findings to ignore besides those of the known bugs
 };
 
+inline constexpr int kMaxFuzzRestarts = 10;
+
+/// Runs the job, and calls `restart_nodes` each time that a known bug has made the target unusable. Ends
+/// early if another finding has done that, or if a suspect has needed kMaxFuzzRestarts; the job then has
+/// suspects left. Returns the number of restarts.
+int run_fuzz_job_with_restarts(FuzzTarget& target, FuzzJob& job, const FuzzSearchOptions& options,
+                               const std::function<void()>& restart_nodes);
+
 /// Searches on the case's nodes. Each finding that is not in cases/fuzz-known.toml fails the case and gets a
-/// bug folder in findings/ of the case's directory. A finding that takes a node down ends the search
-/// unshrunk. The case needs the cluster of ForFuzzing().
+/// bug folder in findings/ of the case's directory. If such a finding takes a node down, the search ends and
+/// the finding is not shrunk. The case needs the cluster of ForFuzzing().
 void fuzz_in_case(Lab& lab, const FuzzCaseLimits& limits, FuzzSearchOptions options = {});
 
 }  // namespace o2lab

@@ -32,6 +32,8 @@ class FuzzExecutors {
   FuzzCallResult run_one(const FuzzCall& call);
   /// Forgets the executor of a node that has died. The next call for the node starts a new one.
   void drop(int node);
+  /// Lets the write of an Op::held_write reach the disk, if one is held.
+  void release_held_write();
   /// Returns the oldest call of the last batch that has no result.
   const FuzzOperation& unanswered_call() const { return unanswered_call_; }
 
@@ -44,7 +46,6 @@ class FuzzExecutors {
   void take_results(std::span<const FuzzCall> batch, std::vector<FuzzCallResult>& results);
   /// Submits an AIO write and makes the node's disk path hold only that request.
   void send_held_write(const FuzzCall& call);
-  void release_held_write();
 
   Lab& lab_;
   const int volume_;

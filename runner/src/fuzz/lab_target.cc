@@ -61,6 +61,24 @@ std::string mount_arguments(const FuzzVolume& volume, const Topology& topology) 
   return fmt::format("{} {} {}", volume.file_system, o2cb_script::device(kFuzzDisk), options);
 }
 
+/// A node counts as stopped shortly before the FenceOracle learns of its death.
+void wait_until_deaths_are_judged(Lab& lab) {
+  // The lab's hub aborts every wait after an unexpected death.
+  WaitHub().wait(
+      "the deaths of the nodes to be recorded", Deadline::in_host_time(20s),
+      [&] {
+        for (Node* node : lab.nodes()) {
+          const auto is_its_death = [node, since = node->power_on_time()](const Event& event) {
+            return event.is(event_type::kNodeDied) && event.node == node->number() && event.at >= since;
+          };
+          if (lab.events().since(0, is_its_death).empty())
+            return PredicateResult{false, "not that of " + node->name()};
+        }
+        return PredicateResult{true, ""};
+      },
+      20ms);
+}
+
 }  // namespace
 
 LabFuzzTarget::LabFuzzTarget(Lab& lab) : lab_(lab), executors_(lab) {
@@ -115,6 +133,27 @@ std::vector<FuzzFinding> LabFuzzTarget::watch(const std::function<void(std::vect
                                                           : FuzzFinding{"node-failure", failure->what()});
   if (first != crash) found.insert(found.begin(), *first);
   return found;
+}
+
+void LabFuzzTarget::restart_nodes() {
+  const std::vector<Node*> nodes = lab_.nodes();
+  read_faults_.clear();
+  executors_.release_held_write();
+  lab_.kill(lab_.survivors());
+  wait_until_deaths_are_judged(lab_);
+  for (Node* node : nodes) {
+    node->power_off();  // the QEMU of a node that has crashed still holds its memory for a dump
+    executors_.drop(node->number());
+  }
+  mounted_nodes_.clear();
+  lab_.oracle().reset();
+  const TimePoint powered_off_at = Clock::now();
+  lab_.cluster().boot(nodes);
+  lab_.stack().configure(nodes);
+  if (lab_.has_o2cb()) start_heartbeat(nodes);
+  seen_reports_ = static_cast<size_t>(std::ranges::count_if(
+      kernel_reports(), [&](const CaseKernelReport& report) { return report.at < powered_off_at; }));
+  is_usable_ = true;
 }
 
 std::vector<CaseKernelReport> LabFuzzTarget::kernel_reports() const {

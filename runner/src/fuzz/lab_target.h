@@ -29,6 +29,8 @@ class LabFuzzTarget : public FuzzTarget {
   std::vector<FuzzFinding> finish_volume(bool check) override;
   bool is_usable() const override { return is_usable_; }
 
+  /// Boots all nodes again, which makes the target usable. The deaths of nodes so far do not fail the case.
+  void restart_nodes();
   /// Puts an empty volume on the disk, so that the audits after the case do not report damage a second time.
   void leave_clean_volume();
 

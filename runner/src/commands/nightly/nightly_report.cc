@@ -51,7 +51,10 @@ void add_missing_cases(NightlyReport& report, const std::vector<StoredCase>& ton
 std::vector<NightlyKernelReport> group_kernel_reports(
     const std::vector<StoredCase>& tonight, const std::vector<FirstSeenKernelReport>& known_reports) {
   std::vector<NightlyKernelReport> out;
-  for (const StoredCase& one : tonight)
+  for (const StoredCase& one : tonight) {
+    // If a case of the fuzzer passes, its reports are known bugs, or follow a known bug or its own disk
+    // faults.
+    if (one.name.starts_with("Fuzz.") && one.verdict == "pass") continue;
     for (const StoredKernelReport& report : one.kernel_reports) {
       auto known = std::find_if(out.begin(), out.end(), [&](const NightlyKernelReport& r) {
         return is_same_report(r.fingerprint, report.fingerprint);
@@ -72,6 +75,7 @@ std::vector<NightlyKernelReport> group_kernel_reports(
       append_if_absent(known->nodes, "node" + std::to_string(report.node));
       append_if_absent(known->runs, one.run_id);
     }
+  }
   for (NightlyKernelReport& report : out) {
     const auto before =
         std::find_if(known_reports.begin(), known_reports.end(), [&](const FirstSeenKernelReport& one) {

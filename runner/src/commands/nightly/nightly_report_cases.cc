@@ -88,6 +88,13 @@ FailureRate overall_failure_rate(const NightlyCase& nightly_case) {
           nightly_case.latest_failure_rate.failed + nightly_case.earlier_failure_rate.failed};
 }
 
+void mark_as_new_failure(NightlyCase& nightly_case, const char* explanation) {
+  nightly_case.status = CaseStatus::new_failure;
+  nightly_case.is_new = true;
+  nightly_case.status_change_run_index = first_latest_nightly_run_index(nightly_case.run_failure_rates);
+  nightly_case.explanation = explanation;
+}
+
 void classify_failing_case(NightlyCase& nightly_case, double significance_level) {
   const size_t first_tonight = first_latest_nightly_run_index(nightly_case.run_failure_rates);
   if (nightly_case.earlier_failure_rate.failed == 0) {
@@ -282,10 +289,9 @@ std::vector<NightlyCase> classify_cases(const std::vector<StoredCase>& tonight,
       c.status = CaseStatus::known_failure;
       c.explanation = text_of(c.latest_failure_rate);
     } else if (last_failed_as_expected(results)) {
-      c.status = CaseStatus::new_failure;
-      c.is_new = true;
-      c.status_change_run_index = first_latest_nightly_run_index(c.run_failure_rates);
-      c.explanation = "the earlier failure was expected, but this one is not";
+      mark_as_new_failure(c, "the earlier failure was expected, but this one is not");
+    } else if (c.key.name.starts_with("Fuzz.NewPrograms")) {
+      mark_as_new_failure(c, "the fuzzer runs other programs each night, so every failure is new");
     } else {
       classify_failing_case(c, significance_level);
     }

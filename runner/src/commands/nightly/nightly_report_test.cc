@@ -184,6 +184,30 @@ TEST(NightlyReport, CountsRepeatedReportsOnce) {
   EXPECT_EQ(nightly.kernel_reports[1].first_seen_run_id, "run-old");
 }
 
+TEST(NightlyReport, ReportsThatTheFuzzerHasRecognisedAreNotNew) {
+  const auto reports_after = [](const std::string& name, char verdict) {
+    NightlyHistory history;
+    history.add_result(name, 0, verdict).kernel_reports = {{1, "warning", {"WARNING in o2x", {}}}};
+    return history.build_report().kernel_reports;
+  };
+  EXPECT_THAT(reports_after("Fuzz.NewProgramsMatchTheModel", 'p'), IsEmpty());
+  EXPECT_THAT(reports_after("Fuzz.NewProgramsMatchTheModel", 'F'), SizeIs(1));
+  EXPECT_THAT(reports_after("A.B", 'p'), SizeIs(1));
+}
+
+TEST(NightlyReport, EveryFailureOfNewFuzzerProgramsIsNew) {
+  for (const char* letters : {"pFpppF", "pppFF"})
+    EXPECT_TRUE(NightlyHistory()
+                    .add_verdicts("Fuzz.NewProgramsMatchTheModel", letters)
+                    .build_report()
+                    .has_anything_new())
+        << letters;
+  EXPECT_FALSE(NightlyHistory()
+                   .add_verdicts("Fuzz.FixedProgramsMatchTheModel", "pFF")
+                   .build_report()
+                   .has_anything_new());
+}
+
 TEST(NightlyReport, FindsSlowdownInOneNightWithRepetitions) {
   NightlyHistory history;
   for (int run = 0; run < 4; ++run)
