@@ -59,7 +59,7 @@ struct VolumeCheckResult {
 /// Name of the audit that reports VolumeCheckResult::orphans.
 inline constexpr const char* kDeletedFilesAuditName = "deleted_files_gone";
 /// Returns the slots whose journal needs a replay, because a node has the volume mounted, or has died and was
-/// not recovered. The result is empty if the disk has no OCFS2 volume.
+/// not recovered. The result is empty for a GFS2 volume. Throws ErrorKind::check if a journal cannot be read.
 std::set<int> dirty_journals(const fs::path& image);
 /// Runs fsck on the host, read-only, on the disk image of an unmounted volume.
 VolumeCheckResult check_volume(const fs::path& image);

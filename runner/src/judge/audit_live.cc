@@ -143,7 +143,14 @@ void audit_journals_replayed(AuditResult& result, Cluster& cluster, WaitHub& hub
           mounted.insert(volume);
           // A wait counts as idle time, so the nodes would run through many heartbeats while the host reads.
           const BusyScope busy;
-          const std::set<int> dirty = dirty_journals(volume_image(cluster, volume).path());
+          std::set<int> dirty;
+          try {
+            dirty = dirty_journals(volume_image(cluster, volume).path());
+          } catch (const Error& error) {
+            if (error.kind() != ErrorKind::check) throw;
+            // A node may have been writing the block, so only a lasting error is a finding.
+            remaining += fmt::format("{}; ", error.what());
+          }
           if (dirty.size() > nodes)
             remaining +=
                 fmt::format("volume {}: the journals of slots {} are dirty, but {} nodes have it mounted; ",

@@ -108,6 +108,17 @@ TEST_F(AuditFsck, FindsJournalThatNobodyReplayed) {
   EXPECT_EQ(dirty_journals(disk_.path()), (std::set<int>{0, 1}));
 }
 
+TEST_F(AuditFsck, UnreadableJournalDoesNotCountAsClean) {
+  const auto read_journals = [&] { dirty_journals(disk_.path()); };
+  for (const auto& [inode, name] : parse_system_directory_listing(
+           run_program({"debugfs.ocfs2", "-R", "ls -l //", disk_.path()}, Deadline::in(60s)).out))
+    if (name == "journal:0001")
+      put(inode * 4096 + 0x2D, std::string(1, '\0'));  // OCFS2_JOURNAL_FL in i_flags
+  EXPECT_THAT(found(read_journals), testing::HasSubstr("cannot read the journals of slots 1 "));
+  put(2 * 4096, "no superblock");
+  EXPECT_THAT(found(read_journals), testing::HasSubstr("lists no journal"));
+}
+
 TEST_F(AuditFsck, AcceptsSmallBlocksButFindsTheirDamage) {
   const ProgramResult made = run_program(
       {"sh", "-c", "echo y | mkfs.ocfs2 -q -F -b 1024 -C 4096 -N 2 -M local \"$0\"", disk_.path().native()},
