@@ -495,10 +495,12 @@ bundle() {
 }
 
 has_checkpoint() { compgen -G "$XDG_CACHE_HOME/o2lab/checkpoints/$HOSTNAME/*/checkpoint.json" >/dev/null; }
-# remove_checkpoints_with FILE: removes the checkpoints that have a file of this name.
+# remove_checkpoints_with FILE [OTHER]: removes the checkpoints that have the file FILE, unless they also have the file OTHER.
 remove_checkpoints_with() {
   local file
-  for file in "$XDG_CACHE_HOME/o2lab/checkpoints/$HOSTNAME"/*/"$1"; do rm -r "${file%/*}"; done
+  for file in "$XDG_CACHE_HOME/o2lab/checkpoints/$HOSTNAME"/*/"$1"; do
+    [[ -n ${2:-} && -e ${file%/*}/$2 ]] || rm -r "${file%/*}"
+  done
 }
 has_booted_node() { jq -se 'any(.kind == "power_on" and (.fields.restored | not))' "$results/latest/events.jsonl" >/dev/null; }
 has_partial_checkpoint() { compgen -G "$XDG_CACHE_HOME/o2lab/checkpoints/$HOSTNAME/*.part" >/dev/null; }
@@ -523,8 +525,14 @@ checkpoint() {
   local -x XDG_CACHE_HOME=$tmp/cache
   mkdir -p "$XDG_CACHE_HOME/o2lab"
   [[ ! -d $known ]] || ln -s "$known" "$XDG_CACHE_HOME/o2lab/libvirt-cache"
+  local outdated=$XDG_CACHE_HOME/o2lab/checkpoints/$HOSTNAME/0123456789abcdef
+  mkdir -p "$outdated"
+  echo '{"inputs": {"format": 4}}' >"$outdated/checkpoint.json"
+  touch -d '2 days ago' "$outdated/checkpoint.json"
   start run "$short"
   until_true 60 has_partial_checkpoint || not_ok 'checkpoint: it is made' "$(tail -n 3 "$results.err")"
+  check 'checkpoint: one of an earlier release is removed' until_true 20 test ! -e "$outdated"
+  check 'checkpoint: the rebuild is reported' grep -q 'rebuilding the checkpoints, because .* earlier release' "$results.err"
   kill -9 "$(runner_pid)"
   wait_exit 20
   check 'checkpoint: a killed run leaves none' eval '! has_checkpoint'
@@ -546,7 +554,7 @@ checkpoint() {
   remove_checkpoints_with node1.changes
   run_short 'checkpoint: from the bases'
   check 'checkpoint: no node boots if the bases exist' eval '! has_booted_node'
-  remove_checkpoints_with base1.devices
+  remove_checkpoints_with base1.devices node1.changes
   run_short 'checkpoint: without its base'
   check 'checkpoint: it outlives its base' eval '! has_booted_node'
   remove_checkpoints_with node1.changes

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -12,6 +13,7 @@
 #include <set>
 #include <vector>
 
+#include "base/archive.h"
 #include "base/error.h"
 #include "base/valid_text.h"
 
@@ -134,6 +136,10 @@ CheckpointStore::Writer::~Writer() {
 
 void CheckpointStore::Writer::complete(const nlohmann::json& info) {
   write_file(partial_ / kCheckpointInfoFile, json_text(info, 2) + "\n");
+  // After a crash of the host, a file with holes would look like a kernel bug in the restored node.
+  for (const auto& entry : fs::directory_iterator(partial_))
+    if (::fsync(open_to_read(entry.path()).get()) != 0)
+      fail_errno(fmt::format("write {}", entry.path().native()));
   std::error_code error;
   fs::rename(partial_, target_, error);
   if (error) fail(ErrorKind::infra, "{}: cannot be renamed: {}", partial_.native(), error.message());

@@ -196,6 +196,8 @@ void Node::wait_ready(Deadline deadline) {
         if (!running_)
           fail(ErrorKind::node_gone, "{}: QEMU ended before the node was up; last console line: {}", name(),
                last_console_line_.empty() ? "none" : last_console_line_);
+        if (contains(last_console_line_, "o2lab: not ready: "))
+          fail(ErrorKind::timeout, "{}: init has given up: {}", name(), last_console_line_);
         return PredicateResult{saw_ready_line_, last_console_line_.empty()
                                                     ? "no console output"
                                                     : "console line: " + last_console_line_};

@@ -20,8 +20,6 @@ namespace o2lab {
 
 namespace {
 
-/// The version of the checkpoint file format.
-constexpr int kCheckpointFormatVersion = 5;
 constexpr size_t kKeyHexDigits = 16;
 
 /// Returns the domain XML of a node, with fixed values for everything that differs between runs: file paths,
@@ -94,6 +92,7 @@ nlohmann::json checkpoint_inputs(const ClusterPlan& plan, Ready ready, const std
 ClusterPlan without_disks_and_requirements(ClusterPlan plan) {
   plan.extra_cmdline = node_plan(plan, 1).extra_cmdline;
   plan.topology.requirements = {};
+  plan.topology.stack = Topology().stack;  // needs nothing of the kernel or the image
   plan.topology.storage = kPlainStorage;
   plan.topology.file.clear();  // see suite_disk()
   plan.volumes = 0;

@@ -11,13 +11,16 @@
 
 namespace o2lab {
 
+/// The version of the checkpoint file format.
+inline constexpr int kCheckpointFormatVersion = 5;
+
 /// Returns everything that determines the state of a cluster at `ready`: the virtual machine, the builds, the
 /// stack's steps and the hypervisor version. Returns null if a build has no hash, in which case no checkpoint
 /// may be used.
 nlohmann::json checkpoint_inputs(const ClusterPlan& plan, Ready ready, const std::string& hypervisor);
 
-/// Returns `plan` without shared disks, and without the requirements that are applied after the boot. Its
-/// nodes have the same kernel command line and the same devices otherwise.
+/// Returns `plan` without shared disks, and without the stack and requirements that are set up after the
+/// boot. Its nodes have the same kernel command line and the same devices otherwise.
 ClusterPlan without_disks_and_requirements(ClusterPlan plan);
 
 /// Returns, by node number, everything that determines the base checkpoints for a cluster. Neither the

@@ -5,9 +5,9 @@
 #include <gtest/gtest.h>
 
 #include "base/paths.h"
-#include "base/temporary_dir.h"
 #include "caseapi/lab.h"
 #include "vm/fake_hypervisor_for_test.h"
+#include "worker/checkout_for_test.h"
 #include "worker/worker.h"
 
 namespace o2lab {
@@ -15,34 +15,6 @@ namespace attempt_test {
 
 using testing::ElementsAre;
 using testing::HasSubstr;
-
-/// A checkout with dummy files instead of a kernel and an image.
-class Checkout {
- public:
-  Checkout() {
-    for (const char* file : {"build/kernel/stock/vmlinux", "build/kernel/stock/modules.erofs",
-                             "build/kernel/stock/release", "build/image/default/root.erofs"})
-      put(file, "x");
-    put("build/kernel/stock/build.json", "{}");
-    put("build/image/default/image.json", "{}");
-    options_.repository = dir_.path();
-    options_.results_dir = dir_.path() / "results";
-    options_.flavour = "stock";
-    options_.accel = Accel::tcg;
-    options_.clock = ClockSpeed();
-    options_.naive_disk = true;  // needs no nbdkit and creates no checkpoint
-    options_.seed = 7;
-  }
-  RunOptions& options() { return options_; }
-
- private:
-  void put(const std::string& name, const std::string& text) const {
-    fs::create_directories((dir_.path() / name).parent_path());
-    write_file(dir_.path() / name, text);
-  }
-  const TemporaryDir dir_{testing::TempDir()};
-  RunOptions options_;
-};
 
 /// Creates the nodes but does not boot them.
 class OffCluster : public ClusterSource {
@@ -93,7 +65,7 @@ class CaseAttemptTest : public testing::Test {
     return attempt_.run(one_case(body), dir, 7, nullptr);
   }
 
-  Checkout checkout_;
+  DummyCheckout checkout_;
   StopFd stop_;
   LabContext lab_{checkout_.options(), stop_,
                   [](const fs::path&) { return std::make_unique<FakeHypervisor>(); }};
@@ -105,7 +77,7 @@ class CaseAttemptTest : public testing::Test {
 };
 
 TEST(LabContext, NeedsOnlyTheImageOfItsTopology) {
-  Checkout checkout;
+  DummyCheckout checkout;
   const fs::path images = checkout.options().repository / "build/image";
   fs::rename(images / "default", images / "stack");
   checkout.options().topology = "stack-three-node";
@@ -116,7 +88,7 @@ TEST(LabContext, NeedsOnlyTheImageOfItsTopology) {
 }
 
 TEST(LabContext, ChoosesTheAcceleratorForEachCase) {
-  Checkout checkout;
+  DummyCheckout checkout;
   checkout.options().probed_accel = {Accel::kvm, ""};
   checkout.options().kvm_cases = std::set<std::string>{"S.Busy"};
   const StopFd stop;
@@ -277,7 +249,7 @@ TEST_F(CaseAttemptTest, InterruptedCaseHasNoVerdict) {
 }
 
 TEST(WorkerTest, InfraErrorIsRetriedOnceInANewDirectory) {
-  Checkout checkout;
+  DummyCheckout checkout;
   const StopFd stop;
   Worker worker(checkout.options(), stop, [](const fs::path&) {
     auto out = std::make_unique<FakeHypervisor>();

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "worker/checkpoint_builder.h"
 
+#include <mutex>
+
+#include "base/strings.h"
+#include "stack/checkpoint_cleanup.h"
 #include "stack/checkpoint_key.h"
 #include "stack/stack.h"
 
@@ -26,13 +30,19 @@ void remove_io_recordings(const ClusterPlan& plan) {
 
 }  // namespace
 
-bool kernel_failed_after_restore(const Error& error, const CaseEvidence& evidence, const EventLog& events,
-                                 size_t position) {
-  const auto deaths = events.since(position, [](const Event& event) {
+bool abandon_failed_restore(const Error& error, LabContext& lab, LiveCluster& live, CaseEvidence& evidence,
+                            size_t position) {
+  const auto deaths = lab.events().since(position, [](const Event& event) {
     const std::string cause = event.is(event_type::kNodeDied) ? event.fields.value("cause", "") : "";
     return !cause.empty() && cause != name_of(Cause::unknown) && cause != name_of(Cause::host_power);
   });
-  return error.kind() == ErrorKind::kernel || evidence.record.failed() || !deaths.empty();
+  if (error.kind() == ErrorKind::kernel || evidence.record.failed() || !deaths.empty()) return false;
+  // Closing a console completes the report that its node was printing.
+  live.destroy_cluster();
+  for (const Finding& lost : evidence.record.lost_lines()) evidence.record.fail(FailureClass::infra, lost);
+  if (evidence.record.failed()) return false;
+  evidence.reset();
+  return true;
 }
 
 void CheckpointBuilder::build(const CaseSpec& spec, const nlohmann::json& inputs,
@@ -52,14 +62,12 @@ void CheckpointBuilder::build(const CaseSpec& spec, const nlohmann::json& inputs
   live_cluster_.destroy_cluster();
   remove_io_recordings(plan);
   fail_if_kernel_reported();
-  std::vector<std::string> base_keys;
-  for (const auto& [node, base] : bases_) base_keys.push_back(base.checkpoint.dir.filename());
   complete(writer,
            {{"what", describe_cluster(plan, spec)},
             {"inputs", inputs},
             {"events", replayed},
             {"regions", regions},
-            {"bases", base_keys}},
+            {"bases", keys_of_bases()}},
            begun);
 }
 
@@ -124,33 +132,65 @@ void CheckpointBuilder::create_cluster_from_bases(ClusterPlan plan) {
   if (bases_.empty()) return;
   const size_t position = lab_.events().position();
   evidence_.record.set_step("boot");
-  try {
-    live_cluster_.cluster().boot(live_cluster_.cluster().nodes());
-  } catch (const Error& error) {
-    if (lab_.interrupted()) throw;
-    // ErrorKind::input means that the requirements of the case cannot be set up.
-    if (error.kind() != ErrorKind::input) remove_bases();  // they may be damaged
-    if (error.kind() == ErrorKind::input ||
-        kernel_failed_after_restore(error, evidence_, lab_.events(), position)) {
-      record_failure_of_case(error);
-      throw;
-    }
-    live_cluster_.destroy_cluster();
-    evidence_.reset();
-    fmt::print(stderr,
-               "o2lab: booting the nodes, because they cannot start from their base checkpoints: {}\n",
-               error.what());
-    plan.bases.clear();
-    live_cluster_.create_cluster(plan);
+  const std::optional<Error> error = start_nodes_from_bases();
+  if (!error) return;
+  if (lab_.interrupted()) throw Error(*error);
+  remove_bases();  // they may be damaged
+  if (!abandon_failed_restore(*error, lab_, live_cluster_, evidence_, position)) {
+    record_failure_of_case(*error);
+    throw Error(*error);
   }
+  const std::string reason = fmt::format("they cannot start from their base checkpoints: {}", error->what());
+  lab_.events().add(0, event_type::kNoCheckpoint, {{"why", reason}});
+  fmt::print(stderr, "o2lab: booting the nodes, because {}\n", reason);
+  plan.bases.clear();
+  live_cluster_.create_cluster(plan);
+}
+
+std::optional<Error> CheckpointBuilder::start_nodes_from_bases() {
+  Cluster& cluster = live_cluster_.cluster();
+  const size_t position = lab_.events().position();
+  const auto has_answered_ssh = [&](const Node& node) {
+    const auto is_answer = [&](const Event& event) {
+      return event.is(event_type::kSshReady) && event.node == node.number();
+    };
+    return !lab_.events().since(position, is_answer).empty();
+  };
+  std::mutex mutex;
+  std::optional<Error> start_error;
+  try {
+    on_each(cluster.nodes(), [&](Node& node) {
+      try {
+        cluster.boot({&node});
+      } catch (const Error& error) {
+        // Modules, probes and storage are set up through SSH, so a failure there is not caused by the base.
+        if (has_answered_ssh(node)) throw;
+        const std::lock_guard lock(mutex);
+        if (!start_error || error.kind() == ErrorKind::kernel)
+          start_error = error;
+        else if (!contains(start_error->what(), error.what()))
+          start_error = Error(start_error->kind(), fmt::format("{}; {}", start_error->what(), error.what()));
+      }
+    });
+  } catch (const Error& error) {
+    if (start_error && !lab_.interrupted()) remove_bases();
+    record_failure_of_case(error);
+    throw;
+  }
+  return start_error;
+}
+
+std::vector<std::string> CheckpointBuilder::keys_of_bases() const {
+  std::vector<std::string> keys;
+  for (const auto& [node, base] : bases_) keys.push_back(base.checkpoint.dir.filename());
+  return keys;
 }
 
 void CheckpointBuilder::remove_bases() {
-  while (!bases_.empty()) {
-    const std::string key = bases_.begin()->second.checkpoint.dir.filename();
-    bases_.erase(bases_.begin());  // release the lock, which would prevent the removal
-    store_.remove(key);
-  }
+  const fs::path cache = bases_.begin()->second.checkpoint.dir.parent_path();
+  const std::vector<std::string> keys = keys_of_bases();
+  bases_.clear();  // release the locks, which would prevent the removal
+  remove_bases_and_dependents(cache, keys);
 }
 
 void CheckpointBuilder::record_failure_of_case(const Error& error) {

@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <map>
+#include <optional>
 
 #include "cluster/checkpoint.h"
 #include "worker/live_cluster.h"
@@ -36,6 +37,9 @@ class CheckpointBuilder {
   /// Creates the cluster and starts its nodes from bases_. If the bases are unusable, removes them and
   /// creates a cluster whose nodes are off and will boot.
   void create_cluster_from_bases(ClusterPlan plan);
+  /// Returns the error of the nodes that did not get as far as answering SSH. Throws any later error.
+  std::optional<Error> start_nodes_from_bases();
+  std::vector<std::string> keys_of_bases() const;
   void remove_bases();
   /// Records an error that would also have failed the case if the case had booted its nodes.
   void record_failure_of_case(const Error& error);
@@ -54,10 +58,11 @@ class CheckpointBuilder {
   std::map<int, KernelBuild> kernels_without_modules_;  ///< for the cluster of make_bases(), by node number
 };
 
-/// Returns whether the kernel is the cause of `error`, which was thrown while nodes were being restored. A
-/// QEMU that cannot load a damaged checkpoint exits without a known cause, which is not a kernel failure.
-/// `position` is that of `events` before the restore.
-bool kernel_failed_after_restore(const Error& error, const CaseEvidence& evidence, const EventLog& events,
-                                 size_t position);
+/// Handles an `error` that was thrown while nodes were being restored. Returns true if the nodes may boot
+/// instead; the cluster is then destroyed and the evidence is reset. Returns false if a kernel has failed or
+/// if console lines were lost. A QEMU that cannot load a damaged checkpoint exits without a known cause,
+/// which is not a kernel failure. `position` is that of the lab's events before the restore.
+bool abandon_failed_restore(const Error& error, LabContext& lab, LiveCluster& live, CaseEvidence& evidence,
+                            size_t position);
 
 }  // namespace o2lab

@@ -8,6 +8,7 @@
 #include "base/paths.h"
 #include "base/valid_text.h"
 #include "kernel/custom_kernels.h"
+#include "stack/checkpoint_cleanup.h"
 #include "stack/checkpoint_key.h"
 #include "stack/stack.h"
 #include "worker/checkpoint_builder.h"
@@ -19,10 +20,6 @@ namespace {
 /// The size limit for all checkpoints together.
 constexpr uint64_t kMaxCheckpointBytes = 16ULL << 30;
 constexpr uint64_t kMinFreeCacheBytes = 4ULL << 30;
-
-std::vector<std::string> base_keys(const Checkpoint& checkpoint) {
-  return checkpoint.info.value("bases", std::vector<std::string>());
-}
 
 /// Random delays between the heartbeats of restored nodes, and before the case body starts. Without them, all
 /// cases restored from one checkpoint would start at the same phase of the heartbeat cycle. They would then
@@ -125,6 +122,11 @@ std::optional<CheckpointStore::Found> FreshCluster::find_or_make_checkpoint(cons
       for (const std::string& base : base_keys(found->checkpoint)) checkpoint_store_.find(base);
       return found;
     }
+    if (has_only_outdated_checkpoints(checkpoint_dir()))
+      fmt::print(stderr,
+                 "o2lab: rebuilding the checkpoints, because those in {} are from an earlier release\n",
+                 checkpoint_dir().native());
+    remove_outdated_checkpoints(checkpoint_dir());
     for (uint64_t max = kMaxCheckpointBytes; free_bytes(cache_dir()) < kMinFreeCacheBytes; max /= 4) {
       if (max == 0)
         fail(ErrorKind::environment, "{}: less than {} GiB free", cache_dir().native(),
@@ -170,9 +172,10 @@ std::string FreshCluster::bring_up(const CaseSpec& spec, const fs::path& dir,
   if (from) {
     std::string key = from->checkpoint.dir.filename();
     const auto discard = [&] {
-      for (const std::string& base : base_keys(from->checkpoint)) checkpoint_store_.remove(base);
+      const std::vector<std::string> bases = base_keys(from->checkpoint);
       from.reset();  // release the lock, which would prevent the removal
       checkpoint_store_.remove(key);
+      remove_bases_and_dependents(checkpoint_dir(), bases);
     };
     try {
       if (restore(spec, *from, delay_seed)) return key;
@@ -204,11 +207,8 @@ bool FreshCluster::restore(const CaseSpec& spec, const CheckpointStore::Found& f
         found.checkpoint.info.at("regions").get<std::map<int, HeartbeatRegion>>());
     live_cluster_.publish(spec);
   } catch (const Error& error) {
-    if (kernel_failed_after_restore(error, evidence_, lab_.events(), position)) throw;
-    live_cluster_.destroy_cluster();
-    if (lab_.interrupted()) throw;
+    if (!abandon_failed_restore(error, lab_, live_cluster_, evidence_, position) || lab_.interrupted()) throw;
     report_no_checkpoint(fmt::format("{}: {}", found.checkpoint.dir.native(), error.what()));
-    evidence_.reset();
     return false;
   }
   lab_.events().add(0, event_type::kCheckpointRestored,
