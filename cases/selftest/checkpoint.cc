@@ -78,8 +78,15 @@ LAB_CASE(
       "readlink /dev/shared1; grep . /sys/block/*/size; md5sum /dev/vdb; hostname; cat /proc/cmdline";
   Node& node = lab.node(2);
   const std::string restored = node.sh(describe_setup);
+  const std::string first_boot_id = node.sh("touch /tmp/before; cat /proc/sys/kernel/random/boot_id");
   lab.kill(node);
-  lab.cluster().boot({&node});
+  lab.cluster().boot({&node});  // an emulated node restarts from its base
+  EXPECT_EQ(restored, node.sh(describe_setup));
+  EXPECT_NE(first_boot_id, node.sh("cat /proc/sys/kernel/random/boot_id"));
+  EXPECT_FALSE(node.run("test -e /tmp/before").ok());
+  lab.kill(node);
+  node.power_on();
+  lab.cluster().wait_booted({&node});
   EXPECT_NE(last_boot_ready_console_line(lab, node).find("boot="), std::string::npos);
   EXPECT_EQ(restored, node.sh(describe_setup));
 }

@@ -11,6 +11,10 @@ namespace o2lab {
 
 namespace {
 
+/// A node that restarts from its base stays paused for this time, so that its peers miss it for about as long
+/// as if it booted.
+constexpr Duration kEmulatedBootTime = 3s;
+
 std::unique_ptr<GuestMemory> new_memory_for(const Node& node) {
   return std::make_unique<GuestMemory>(uint64_t{node.plan().memory_mib} << 20);
 }
@@ -33,11 +37,15 @@ void drop_zero_blocks(const fs::path& image) {
 
 void Cluster::start(Node& node) {
   const auto base = plan_.bases.find(node.number());
-  const bool boots = base == plan_.bases.end();
+  const bool is_upgraded = &node.kernel() != &kernel_of(plan_, node.number());
+  const bool boots = base == plan_.bases.end() || is_upgraded;
   if (boots && !plan_.savable) return power_on(node);
+  const bool restarts = node.incarnation() > 0;
   std::unique_ptr<GuestMemory> memory = new_memory_for(node);
   if (!boots) memory->load_image(base->second.memory);
   power_on(node, {memory->path(), boots ? fs::path() : base->second.devices});
+  if (!boots && restarts)
+    sleep_interruptibly_until(*services_.hub, node.name() + " to boot", Clock::now() + kEmulatedBootTime);
   if (!boots) node.wake();
   if (plan_.savable) savable_memory_.at(static_cast<size_t>(node.number() - 1)) = std::move(memory);
 }
@@ -66,6 +74,7 @@ void Cluster::save() {
     if (const auto base = plan_.bases.find(number); base != plan_.bases.end()) {
       base_memory = to.base(number).memory;
       link_or_copy_file(base->second.memory, base_memory);
+      link_or_copy_file(base->second.devices, to.base(number).devices);
     }
     savable_memory_.at(static_cast<size_t>(number - 1))->save_changes(base_memory, to.node(number).memory);
   });

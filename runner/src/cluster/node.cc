@@ -165,8 +165,9 @@ void Node::power_on(const SavedNode& saved) {
     clock_pinger_ =
         std::make_shared<ClockPinger>([this](std::string_view text) { return trace_->send(text); });
   }
-  services_.events->add(number(), event_type::kPowerOn,
-                        {{"incarnation", incarnation_}, {"restored", !saved.devices.empty()}});
+  nlohmann::json fields = {{"incarnation", incarnation_}, {"restored", false}};
+  if (!saved.devices.empty()) fields[incarnation_ == 1 ? "restored" : "from_base"] = true;
+  services_.events->add(number(), event_type::kPowerOn, std::move(fields));
   try {
     domain_ = services_.hypervisor->create(domain_spec);
   } catch (const Error&) {

@@ -47,6 +47,18 @@ RestoreDelays random_restore_delays(const Topology& topology, int nodes, const s
   return out;
 }
 
+/// Returns the bases from which the nodes of a case restart instead of booting. Only an emulated boot is slow
+/// enough for that. The power switch must answer a fence agent at once, and the user of a manual lab expects
+/// to see a boot.
+std::map<int, SavedNode> bases_for_restarts(const Checkpoint& checkpoint, const CaseSpec& spec,
+                                            const ClusterPlan& plan) {
+  std::map<int, SavedNode> bases;
+  if (plan.accel != Accel::tcg || plan.topology.host_power || spec.manual) return bases;
+  for (int node = 1; node <= plan.nodes; ++node)
+    if (fs::exists(checkpoint.base(node).devices)) bases[node] = checkpoint.base(node);
+  return bases;
+}
+
 /// Copies the console logs of a failed checkpoint creation to the run directory, because they may contain the
 /// kernel report that caused the failure.
 void copy_console_logs(const fs::path& from, const fs::path& to) {
@@ -68,8 +80,13 @@ bool FreshCluster::prepare_for_case(const CaseSpec& spec) {
   return !evidence_.record.failed();
 }
 
-void FreshCluster::end_case(const fs::path& case_dir) {
+void FreshCluster::power_off() {
   live_cluster_.destroy_cluster();
+  restored_checkpoint_.reset();
+}
+
+void FreshCluster::end_case(const fs::path& case_dir) {
+  power_off();
   if (!failed_checkpoint_logs_.empty())
     copy_console_logs(std::exchange(failed_checkpoint_logs_, {}), case_dir);
 }
@@ -167,8 +184,11 @@ void FreshCluster::make_checkpoint(const CaseSpec& spec, const nlohmann::json& i
 
 std::string FreshCluster::bring_up(const CaseSpec& spec, const fs::path& dir,
                                    std::optional<uint64_t> delay_seed) {
+  restored_checkpoint_.reset();
   std::optional<CheckpointStore::Found> from = std::exchange(next_checkpoint_, std::nullopt);
-  live_cluster_.create_cluster(lab_.cluster_plan_for(spec, dir));
+  ClusterPlan plan = lab_.cluster_plan_for(spec, dir);
+  if (from) plan.bases = bases_for_restarts(from->checkpoint, spec, plan);
+  live_cluster_.create_cluster(plan);
   if (from) {
     std::string key = from->checkpoint.dir.filename();
     const auto discard = [&] {
@@ -178,7 +198,10 @@ std::string FreshCluster::bring_up(const CaseSpec& spec, const fs::path& dir,
       remove_bases_and_dependents(checkpoint_dir(), bases);
     };
     try {
-      if (restore(spec, *from, delay_seed)) return key;
+      if (restore(spec, *from, delay_seed)) {
+        restored_checkpoint_ = std::move(from);
+        return key;
+      }
     } catch (const Error&) {
       if (!lab_.interrupted()) discard();  // the checkpoint may be damaged
       throw;

@@ -25,7 +25,7 @@ class FreshCluster : public ClusterSource {
   fs::path log_dir(const fs::path& case_dir) const override { return case_dir; }
   void release_volumes(const CaseSpec&) override { live_cluster_.power_off(); }
   void end_case(const fs::path& case_dir) override;
-  void power_off() override { live_cluster_.destroy_cluster(); }
+  void power_off() override;
 
  private:
   std::optional<CheckpointStore::Found> find_or_make_checkpoint(const CaseSpec& spec);
@@ -41,8 +41,10 @@ class FreshCluster : public ClusterSource {
   CaseEvidence& evidence_;
   CheckpointStore checkpoint_store_;
   std::optional<CheckpointStore::Found> next_checkpoint_;  ///< the checkpoint for the next bring_up()
-  fs::path failed_checkpoint_logs_;                        ///< console logs of a failed checkpoint creation
-  bool reported_no_checkpoint_ = false;                    ///< the "no checkpoint" warning has been printed
+  /// kept locked, because the running cluster may restart a node from its bases
+  std::optional<CheckpointStore::Found> restored_checkpoint_;
+  fs::path failed_checkpoint_logs_;      ///< console logs of a failed checkpoint creation
+  bool reported_no_checkpoint_ = false;  ///< the "no checkpoint" warning has been printed
 };
 
 }  // namespace o2lab
