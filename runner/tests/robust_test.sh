@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Runs o2lab with real nodes, and checks that it leaves nothing behind on the host however it ends. Takes a minute on two idle
 # cores.
-# Usage: O2LAB=build/o2lab runner/tests/robust_test.sh [PART…]   (parts: success terminal one_command parallel_jobs resumed signals killed two_labs interactive restart_hints scripts system_daemon user full_disk keep bundle checkpoint remote_host)
+# Usage: O2LAB=build/o2lab runner/tests/robust_test.sh [PART…]   (parts: success terminal one_command parallel_jobs resumed signals killed two_labs interactive restart_hints scripts system_daemon user full_disk keep bundle checkpoint restart_from_base remote_host)
 set -euo pipefail
 
 # shellcheck source=runner/tests/lib.sh
@@ -519,12 +519,17 @@ run_short() {
   lab run "$short" "$@" --accel tcg --results "$results" >"$results.out" 2>"$results.err" || code=$?
   check_exit_code "$name: exit 0" 0 "$code"
 }
+# make_empty_cache DIR: creates a cache that has only libvirt's knowledge of QEMU, which is slow to collect.
+make_empty_cache() {
+  local known=${XDG_CACHE_HOME:-$HOME/.cache}/o2lab/libvirt-cache
+  mkdir -p "$1/o2lab"
+  [[ ! -d $known ]] || ln -s "$known" "$1/o2lab/libvirt-cache"
+}
 # A checkpoint is created once and then reused. A damaged or incomplete checkpoint does not make a case fail.
 checkpoint() {
-  local devices known=${XDG_CACHE_HOME:-$HOME/.cache}/o2lab/libvirt-cache
+  local devices
+  make_empty_cache "$tmp/cache"
   local -x XDG_CACHE_HOME=$tmp/cache
-  mkdir -p "$XDG_CACHE_HOME/o2lab"
-  [[ ! -d $known ]] || ln -s "$known" "$XDG_CACHE_HOME/o2lab/libvirt-cache"
   local outdated=$XDG_CACHE_HOME/o2lab/checkpoints/$HOSTNAME/0123456789abcdef
   mkdir -p "$outdated"
   echo '{"inputs": {"format": 4}}' >"$outdated/checkpoint.json"
@@ -563,6 +568,21 @@ checkpoint() {
   check 'checkpoint: the damaged base is reported' grep -q 'cannot start from their base checkpoints: .*node2' "$results.err"
   from_checkpoint 'checkpoint: it is made from booted nodes instead' yes
   check_no_leftovers checkpoint
+}
+
+# A node restarts from its base. Only a restart reads the device state of a base, so damage there fails one case.
+restart_from_base() {
+  local short=Power.FlushOfAnyNodeCoversTheWritesOfAll code=0
+  make_empty_cache "$tmp/restart-cache"
+  local -x XDG_CACHE_HOME=$tmp/restart-cache
+  run_short 'restart: with intact bases'
+  check 'restart: the node starts from its base' grep -q '"from_base":true' "$results/latest/events.jsonl"
+  truncate -s 100000 "$XDG_CACHE_HOME/o2lab/checkpoints/$HOSTNAME"/*/base?.devices
+  lab run "$short" --accel tcg --bundles 0 --results "$results" >"$results.out" 2>"$results.err" || code=$?
+  check 'restart: a damaged base is not hidden' test "$code" != 0
+  check 'restart: the damaged base is reported' grep -q 'did not restart from its base' "$results.err"
+  check 'restart: the damaged base is removed' eval '! has_checkpoint'
+  check_no_leftovers restart
 }
 
 # start_remote_host: simulates a remote host with an SSH server that has its own home directory and pid namespace. Sets $far (the pid of
@@ -670,7 +690,7 @@ remote_has_nodes() { pgrep --ns "$far" --nslist pid qemu-system >/dev/null; }
 
 parts=("$@")
 if ((${#parts[@]} == 0)); then
-  parts=(success terminal one_command parallel_jobs resumed signals killed two_labs interactive restart_hints scripts system_daemon user full_disk keep bundle checkpoint remote_host)
+  parts=(success terminal one_command parallel_jobs resumed signals killed two_labs interactive restart_hints scripts system_daemon user full_disk keep bundle checkpoint restart_from_base remote_host)
 fi
 for part in "${parts[@]}"; do
   before=$SECONDS

@@ -11,7 +11,7 @@ namespace o2lab {
 
 namespace {
 
-/// A node that restarts from its base stays paused for this time, so that its peers miss it for about as long
+/// A node that restarts from its base stays off for this time, so that its peers miss it for about as long
 /// as if it booted.
 constexpr Duration kEmulatedBootTime = 3s;
 
@@ -40,12 +40,11 @@ void Cluster::start(Node& node) {
   const bool is_upgraded = &node.kernel() != &kernel_of(plan_, node.number());
   const bool boots = base == plan_.bases.end() || is_upgraded;
   if (boots && !plan_.savable) return power_on(node);
-  const bool restarts = node.incarnation() > 0;
+  if (!boots && node.incarnation() > 0)
+    sleep_interruptibly_until(*services_.hub, node.name() + " to restart", Clock::now() + kEmulatedBootTime);
   std::unique_ptr<GuestMemory> memory = new_memory_for(node);
   if (!boots) memory->load_image(base->second.memory);
   power_on(node, {memory->path(), boots ? fs::path() : base->second.devices});
-  if (!boots && restarts)
-    sleep_interruptibly_until(*services_.hub, node.name() + " to boot", Clock::now() + kEmulatedBootTime);
   if (!boots) node.wake();
   if (plan_.savable) savable_memory_.at(static_cast<size_t>(node.number() - 1)) = std::move(memory);
 }

@@ -19,6 +19,9 @@ namespace o2lab {
 
 namespace {
 
+/// Init prints this instead of its ready line if it cannot complete the boot.
+constexpr const char* kNotReadyPrefix = "o2lab: not ready: ";
+
 void append_to_line_probe_log(const NodePlan& plan, const std::string& text) {
   std::ofstream(fs::path(plan.console_log).replace_extension(kLineProbeLogExtension), std::ios::app) << text;
 }
@@ -197,7 +200,7 @@ void Node::wait_ready(Deadline deadline) {
         if (!running_)
           fail(ErrorKind::node_gone, "{}: QEMU ended before the node was up; last console line: {}", name(),
                last_console_line_.empty() ? "none" : last_console_line_);
-        if (contains(last_console_line_, "o2lab: not ready: "))
+        if (contains(last_console_line_, kNotReadyPrefix))
           fail(ErrorKind::timeout, "{}: init has given up: {}", name(), last_console_line_);
         return PredicateResult{saw_ready_line_, last_console_line_.empty()
                                                     ? "no console output"
@@ -340,7 +343,9 @@ void Node::handle_console_line(const StampedLine& line) {
   services_.events->add(line.at, number(), event_type::kConsoleLine, {{"text", line.text}});
   {
     const std::lock_guard lock(mutex_);
-    if (!line.text.empty()) last_console_line_ = line.text;
+    // Later kernel messages must not hide from wait_ready() that init has given up.
+    if (!line.text.empty() && (saw_ready_line_ || !contains(last_console_line_, kNotReadyPrefix)))
+      last_console_line_ = line.text;
     if (contains(line.text, "o2lab: ready node=")) saw_ready_line_ = true;
   }
   kernel_report_parser_->feed(line.text, line.at);

@@ -93,7 +93,8 @@ TEST_F(NodeTest, InitThatGivesUpEndsTheWaitForTheBoot) {
   stand_in_for_qemu();
   Node node(services_, plan_);
   node.power_on();
-  const std::string line = "o2lab: not ready: cannot attach the modules disk\r\n";
+  const std::string line =
+      "o2lab: not ready: cannot attach the modules disk\r\n[    4.2] sd 0:0:0:0: attached\r\n";
   ASSERT_EQ(::write(console_.get(), line.data(), line.size()), static_cast<ssize_t>(line.size()));
   EXPECT_THAT([&] { node.wait_ready(Deadline::in(30s)); },
               testing::ThrowsMessage<Error>(HasSubstr("init has given up: o2lab: not ready: cannot attach")));

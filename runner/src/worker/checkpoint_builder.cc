@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "worker/checkpoint_builder.h"
 
+#include <algorithm>
 #include <mutex>
 
 #include "base/strings.h"
@@ -28,15 +29,28 @@ void remove_io_recordings(const ClusterPlan& plan) {
       fs::remove(plan.log_dir / disk_log_name(node, volume), ignored);
 }
 
+bool has_answered_ssh(const EventLog& events, size_t position, int node) {
+  const auto is_answer = [&](const Event& event) {
+    return event.is(event_type::kSshReady) && event.node == node;
+  };
+  return !events.since(position, is_answer).empty();
+}
+
 }  // namespace
 
 bool abandon_failed_restore(const Error& error, LabContext& lab, LiveCluster& live, CaseEvidence& evidence,
                             size_t position) {
-  const auto deaths = lab.events().since(position, [](const Event& event) {
-    const std::string cause = event.is(event_type::kNodeDied) ? event.fields.value("cause", "") : "";
-    return !cause.empty() && cause != name_of(Cause::unknown) && cause != name_of(Cause::host_power);
-  });
-  if (error.kind() == ErrorKind::kernel || evidence.record.failed() || !deaths.empty()) return false;
+  const auto has_answered = [&](int node) { return has_answered_ssh(lab.events(), position, node); };
+  const std::vector<Node*> nodes = live.cluster().nodes();
+  if (error.kind() == ErrorKind::kernel || evidence.record.failed() ||
+      std::ranges::all_of(nodes, has_answered, &Node::number))
+    return false;
+  for (const Event& death :
+       lab.events().since(position, [](const Event& event) { return event.is(event_type::kNodeDied); })) {
+    const std::string cause = death.fields.value("cause", "");
+    if (cause != name_of(Cause::host_power) && (cause != name_of(Cause::unknown) || has_answered(death.node)))
+      return false;
+  }
   // Closing a console completes the report that its node was printing.
   live.destroy_cluster();
   for (const Finding& lost : evidence.record.lost_lines()) evidence.record.fail(FailureClass::infra, lost);
@@ -150,12 +164,6 @@ void CheckpointBuilder::create_cluster_from_bases(ClusterPlan plan) {
 std::optional<Error> CheckpointBuilder::start_nodes_from_bases() {
   Cluster& cluster = live_cluster_.cluster();
   const size_t position = lab_.events().position();
-  const auto has_answered_ssh = [&](const Node& node) {
-    const auto is_answer = [&](const Event& event) {
-      return event.is(event_type::kSshReady) && event.node == node.number();
-    };
-    return !lab_.events().since(position, is_answer).empty();
-  };
   std::mutex mutex;
   std::optional<Error> start_error;
   try {
@@ -164,7 +172,7 @@ std::optional<Error> CheckpointBuilder::start_nodes_from_bases() {
         cluster.boot({&node});
       } catch (const Error& error) {
         // Modules, probes and storage are set up through SSH, so a failure there is not caused by the base.
-        if (has_answered_ssh(node)) throw;
+        if (has_answered_ssh(lab_.events(), position, node.number())) throw;
         const std::lock_guard lock(mutex);
         if (!start_error || error.kind() == ErrorKind::kernel)
           start_error = error;

@@ -59,9 +59,10 @@ class CheckpointBuilder {
 };
 
 /// Handles an `error` that was thrown while nodes were being restored. Returns true if the nodes may boot
-/// instead; the cluster is then destroyed and the evidence is reset. Returns false if a kernel has failed or
-/// if console lines were lost. A QEMU that cannot load a damaged checkpoint exits without a known cause,
-/// which is not a kernel failure. `position` is that of the lab's events before the restore.
+/// instead; the cluster is then destroyed and the evidence is reset. Returns false if a kernel has failed, if
+/// console lines were lost, or if the failure came after the nodes had answered SSH. A QEMU that cannot load
+/// a damaged checkpoint exits without a known cause, which is not a kernel failure. `position` is that of the
+/// lab's events before the restore.
 bool abandon_failed_restore(const Error& error, LabContext& lab, LiveCluster& live, CaseEvidence& evidence,
                             size_t position);
 

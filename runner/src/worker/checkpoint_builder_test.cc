@@ -124,6 +124,27 @@ TEST_F(CheckpointBuilderTest, FailureAfterTheNodeHasAnsweredSshFailsTheCase) {
   EXPECT_TRUE(store_.find(base));
 }
 
+TEST_F(CheckpointBuilderTest, SilentDeathCountsOnceTheNodeHasAnsweredSsh) {
+  spec_.nodes = 2;
+  const auto may_boot_after_death_of = [&](int node) {
+    live_.create_cluster(lab_.cluster_plan_for(spec_, lab_.run_dir()));
+    const size_t position = lab_.events().position();
+    lab_.events().add(2, event_type::kSshReady);
+    lab_.events().add(node, event_type::kNodeDied, {{"cause", name_of(Cause::unknown)}});
+    return abandon_failed_restore(Error(ErrorKind::check, "a node has died"), lab_, live_, evidence_,
+                                  position);
+  };
+  EXPECT_TRUE(may_boot_after_death_of(1));
+  EXPECT_FALSE(may_boot_after_death_of(2));
+}
+
+TEST_F(CheckpointBuilderTest, RestoreIsNotAbandonedOnceAllNodesHaveAnsweredSsh) {
+  live_.create_cluster(lab_.cluster_plan_for(spec_, lab_.run_dir()));
+  lab_.events().add(1, event_type::kSshReady);
+  EXPECT_FALSE(
+      abandon_failed_restore(Error(ErrorKind::timeout, "modprobe hangs"), lab_, live_, evidence_, 0));
+}
+
 TEST_F(CheckpointBuilderTest, FailedRestoreWithoutAReportIsForgotten) {
   EXPECT_TRUE(may_boot_after_console_line("[    4.100000] sd 0:0:0:0: [sda] Attached SCSI disk\r\n"));
   EXPECT_FALSE(evidence_.record.failed());

@@ -3,6 +3,7 @@
 
 #include <fstream>
 #include <random>
+#include <set>
 
 #include "base/pass_time.h"
 #include "base/paths.h"
@@ -59,6 +60,19 @@ std::map<int, SavedNode> bases_for_restarts(const Checkpoint& checkpoint, const 
   return bases;
 }
 
+bool has_unfinished_restart_from_base(const EventLog& events, size_t position) {
+  std::set<int> restarting;
+  for (const Event& event : events.since(position, [](const Event& any) {
+         return any.is(event_type::kPowerOn) || any.is(event_type::kSshReady);
+       })) {
+    if (event.fields.contains("from_base"))
+      restarting.insert(event.node);
+    else
+      restarting.erase(event.node);
+  }
+  return !restarting.empty();
+}
+
 /// Copies the console logs of a failed checkpoint creation to the run directory, because they may contain the
 /// kernel report that caused the failure.
 void copy_console_logs(const fs::path& from, const fs::path& to) {
@@ -82,6 +96,14 @@ bool FreshCluster::prepare_for_case(const CaseSpec& spec) {
 
 void FreshCluster::power_off() {
   live_cluster_.destroy_cluster();
+  if (restored_checkpoint_ && evidence_.record.failed() && !lab_.interrupted() &&
+      has_unfinished_restart_from_base(lab_.events(), restore_position_)) {
+    fmt::print(
+        stderr,
+        "o2lab: removing {} and its bases, because a node did not restart from its base; --fresh boots the nodes instead\n",
+        restored_checkpoint_->checkpoint.dir.native());
+    discard(restored_checkpoint_);
+  }
   restored_checkpoint_.reset();
 }
 
@@ -190,27 +212,27 @@ std::string FreshCluster::bring_up(const CaseSpec& spec, const fs::path& dir,
   if (from) plan.bases = bases_for_restarts(from->checkpoint, spec, plan);
   live_cluster_.create_cluster(plan);
   if (from) {
-    std::string key = from->checkpoint.dir.filename();
-    const auto discard = [&] {
-      const std::vector<std::string> bases = base_keys(from->checkpoint);
-      from.reset();  // release the lock, which would prevent the removal
-      checkpoint_store_.remove(key);
-      remove_bases_and_dependents(checkpoint_dir(), bases);
-    };
     try {
       if (restore(spec, *from, delay_seed)) {
         restored_checkpoint_ = std::move(from);
-        return key;
+        return restored_checkpoint_->checkpoint.dir.filename();
       }
     } catch (const Error&) {
-      if (!lab_.interrupted()) discard();  // the checkpoint may be damaged
+      if (!lab_.interrupted()) discard(from);  // the checkpoint may be damaged
       throw;
     }
-    discard();
+    discard(from);
     live_cluster_.create_cluster(lab_.cluster_plan_for(spec, dir));
   }
   live_cluster_.boot_to_ready_state(spec);
   return {};
+}
+
+void FreshCluster::discard(std::optional<CheckpointStore::Found>& found) {
+  const Checkpoint checkpoint = found.value().checkpoint;
+  found.reset();  // release the lock, which would prevent the removal
+  checkpoint_store_.remove(checkpoint.dir.filename());
+  remove_bases_and_dependents(checkpoint_dir(), base_keys(checkpoint));
 }
 
 bool FreshCluster::restore(const CaseSpec& spec, const CheckpointStore::Found& found,
@@ -223,14 +245,16 @@ bool FreshCluster::restore(const CaseSpec& spec, const CheckpointStore::Found& f
     delays = random_restore_delays(cluster.topology(), cluster.size(),
                                    fmt::format("{} {}.{}", *delay_seed, spec.suite, spec.name));
   const TimePoint begun = Clock::now();
-  const size_t position = lab_.events().position();
+  restore_position_ = lab_.events().position();
   try {
     cluster.restore(found.checkpoint, delays.per_node);
     live_cluster_.o2cb().set_known_regions(
         found.checkpoint.info.at("regions").get<std::map<int, HeartbeatRegion>>());
     live_cluster_.publish(spec);
   } catch (const Error& error) {
-    if (!abandon_failed_restore(error, lab_, live_cluster_, evidence_, position) || lab_.interrupted()) throw;
+    if (!abandon_failed_restore(error, lab_, live_cluster_, evidence_, restore_position_) ||
+        lab_.interrupted())
+      throw;
     report_no_checkpoint(fmt::format("{}: {}", found.checkpoint.dir.native(), error.what()));
     return false;
   }

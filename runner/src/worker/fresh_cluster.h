@@ -34,6 +34,8 @@ class FreshCluster : public ClusterSource {
   /// Restores the nodes from a checkpoint. Returns false if the checkpoint is unusable; the nodes are then
   /// off, and their recorded deaths and kernel reports are discarded.
   bool restore(const CaseSpec& spec, const CheckpointStore::Found& found, std::optional<uint64_t> delay_seed);
+  /// Removes a checkpoint that may be damaged, its bases, and the other checkpoints of these bases.
+  void discard(std::optional<CheckpointStore::Found>& found);
   void report_no_checkpoint(const std::string& reason);
 
   LabContext& lab_;
@@ -43,6 +45,7 @@ class FreshCluster : public ClusterSource {
   std::optional<CheckpointStore::Found> next_checkpoint_;  ///< the checkpoint for the next bring_up()
   /// kept locked, because the running cluster may restart a node from its bases
   std::optional<CheckpointStore::Found> restored_checkpoint_;
+  size_t restore_position_ = 0;          ///< position of the lab's events before the last restore
   fs::path failed_checkpoint_logs_;      ///< console logs of a failed checkpoint creation
   bool reported_no_checkpoint_ = false;  ///< the "no checkpoint" warning has been printed
 };
