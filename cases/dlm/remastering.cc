@@ -69,7 +69,7 @@ class ContendedDomain {
       add_combinations(departure == Departure::dies);
     for (const int node : {kMaster, 1, 2})
       (shells_[node] = Session::bash(lab, lab.node(node)))
-          ->run_silent(fmt::format("mkdir /dlm/{0}; cd /dlm/{0}", domain));
+          ->run_silent(fmt::format("rm -f /tmp/{0}*; mkdir /dlm/{0}; cd /dlm/{0}", domain));
     // The first node that requests a lock becomes its master.
     for_each_lock([](const Lock&) { return std::pair(kMaster, ": >$f"); });
     for_each_lock([](const Lock& one) {

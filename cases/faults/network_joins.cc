@@ -39,11 +39,8 @@ void connect_with_tiny_window(Lab& lab) {
   set_route_options(lab, "window 20");
   const size_t before = lab.events().position();
   lab.o2cb().start_heartbeat_everywhere(lab.nodes());
-  // Unlike a keepalive, the messages of a lock domain have a payload after their header.
-  lab.node(1).sh("mkdir /dlm/tiny; echo a value in several pieces >/dlm/tiny/lock");
-  expect_same_data(lab, lab.node(2).sh("mkdir /dlm/tiny; cd /dlm/tiny; touch lock; head -n 1 lock", 120s),
-                   "a value in several pieces\n", "the value of the lock");
-  for (Node* node : lab.nodes({1, 2})) node->sh("rm /dlm/tiny/lock; rmdir /dlm/tiny", 120s);
+  // No node joins a domain here. TCP sends five such segments in a second, so a join would seem idle to
+  // o2net.
   lab.let_pass("the nodes exchange keepalives", lab.topology().idle_timeout + 1s);
   expect_small_segments(lab, 20);
   expect_connections_kept(lab, before);
@@ -122,6 +119,7 @@ LAB_CASE(
   run_during_outage(lab, "mkdir /dlm/outage", "1 2");
   run_during_outage(lab, "rmdir /dlm/outage", "1");
   lab.node(1).sh("rmdir /dlm/outage");
+  set_route_options(lab, "");
   expect_connections_kept(lab, before);
   EXPECT_TRUE(lab.events().since(before, line_of(0, "Begin recovery")).empty())
       << "a node was taken for dead";

@@ -18,9 +18,10 @@ class TreePrograms {
  public:
   TreePrograms(ProgramVolume& volume, uint64_t seed) : volume_(volume), random_(seed) {}
 
-  /// Writes a preallocated file in random order. Its one extent splits into 600, which then merge again.
+  /// Writes a preallocated file in random order. Its one extent splits into 1000, which then merge again.
+  /// Their leaves need two interior blocks, so that records also rotate between subtrees.
   void split_and_merge() {
-    constexpr size_t kClusters = 1200;
+    constexpr size_t kClusters = 2000;
     files_ = {{"a", std::vector<bool>(kClusters)}};
     for (const size_t first : {size_t{0}, kClusters / 2}) change("fallocate", "a", first, kClusters / 2);
     size_t written = 0;

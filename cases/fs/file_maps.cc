@@ -149,6 +149,7 @@ class MapChecker {
     lab_.step("compare what sendfile has copied");
     for (const auto& [node, session] : sessions_) {
       session->end();
+      if (!sent_.contains(node)) continue;
       expect_same_data(lab_, lab_.node(node).sh("o2work runs /tmp/sent-*"), sent_[node], "the copies");
     }
   }

@@ -21,7 +21,8 @@ class ReachedTracepoints {
 
   ReachedTracepoints(Node& node, std::vector<Tracepoint> tracepoints)
       : node_(node), tracepoints_(std::move(tracepoints)) {
-    std::string script = fmt::format("set -e; mkdir {0}; cd {0}/events/ocfs2", kInstance);
+    std::string script =
+        fmt::format("set -e; [ ! -d {0} ] || rmdir {0}; mkdir {0}; cd {0}/events/ocfs2", kInstance);
     for (const Tracepoint& one : tracepoints_) {
       if (!one.filter.empty()) script += fmt::format("; echo '{}' >ocfs2_{}/filter", one.filter, one.name);
       script += fmt::format("; echo 1 >ocfs2_{}/enable", one.name);

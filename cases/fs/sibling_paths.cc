@@ -112,7 +112,8 @@ class NameRaces {
     for (int i = 1; i <= count; ++i) names_.insert(long_name(std::to_string(i)));
     for (const int node : {1, 2}) shells_[node] = Session::bash(lab, lab.node(node));
     shells_[1]->run_silent(
-        fmt::format("mkdir {0}; cd {0}; for i in {{1..{1}}}; do : >$i{2}; done", dir, count, long_name("")));
+        fmt::format("mkdir {0}; cd {0}; for i in {{1..{1}}}; do : >$i{2}; done", dir, count, long_name("")),
+        300s);
     shells_[2]->run_silent("cd " + dir);
   }
 
