@@ -50,6 +50,7 @@ fs-flock-upgrade FileRecovery.SharedLockWhoseMasterDies: node 1 has the lock for
 fs-journal-cached FileRecovery.SamePeerRecoversAgainAndAgain: node 2 wrote in each life
 fs-truncate-log-twice SpaceRecovery.DeletedRightBeforeTheDeath: audit fsck_clean
 fs-fsync-flush Power.SyncedOverwriteOutlivesItsLoss: the overwritten file
+ocfs2-edge-insert ExtentTrees.DeepTreesKeepDataAndHoles: kernel BUG in ocfs2_adjust_adjacent_records
 ocfs2-xattr-discontig ExtentTrees.MetadataGrowsInFragmentedFreeSpace: Group descriptor #[0-9]+ has bad signature
 ocfs2-seek-data-rounds FileMaps.SeekFiemapAndSendfileSeeEachChange: node [12] seeks from .*Invalid seek result
 ocfs2-xattr-old-copy LayoutChanges.AttributesAndDataSurviveEachOthersMoves: wrong-xattr: .* expected absent
@@ -58,6 +59,7 @@ o2dlm-waiter-dropped Remastering.WaitersKeepTheirPlace: for the locks to have th
 o2net-split-header Network.JoinAndLeaveOverABadLinkWithASmallMtu: for connections among nodes 1 2 3
 ocfs2-fdatasync-flush SyncCalls.EachChangeSurvivesAPowerCut: wrong-data-after-crash
 ocfs2-downconvert-writeback SharedChanges.EachHandoverWithOtherOptions: wrong-data: node[12] [a-z-]*read a
+ocfs2-symlink-race SharedNames.OneNodeWinsInLargeDirectories: ln -sT x .* has succeeded on 2 nodes
 ocfs2-quota-decrease SpaceRecovery.QuotasOfTheDead: for each group to have the usage of its user
 dlm-no-grant-after-death Failover.DirtyJournalIsReplayedAndLocksAreGranted/dlm: for node2 to get the lock
 dlm-read-beside-write SharedChanges.RightsAndTimes/dlm: on node 2
