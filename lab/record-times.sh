@@ -25,7 +25,7 @@ rows=$(jq -rs '
   | group_by([.suite, .name])[]
   | ["\(.[0].suite).\(.[0].name)", .[0].nodes, (map(.duration_ns / 1e9) | median), (map(.facts.node_cpu_seconds) | median)] | @tsv
 ' "${@/%//results.json}")
-[[ -n $rows ]] || die 'these runs have no passed case on the default configuration: run make lab-test ARGS="--accel tcg"'
+[[ -n $rows ]] || die 'these runs have no passed case on the default configuration: run make lab-test ARGS="--selection standard --accel tcg"'
 
 trap 'rm -f "$table.new"' EXIT
 {

@@ -19,7 +19,7 @@ env:
   XDG_CACHE_HOME: /var/cache/ci
   SERIES: none
   SHARDS: 4 # the length of the matrix below
-  LEGS: ${{ github.event_name == 'pull_request' && 'lab:lab-test' || 'lab:nightly debug:all' }}
+  LEGS: ${{ github.event_name == 'pull_request' && 'lab:standard' || 'lab:nightly debug:all' }}
   FAIL_ON: ${{ github.event_name == 'pull_request' && 'any' || 'new' }}
 jobs:
   build:

@@ -16,7 +16,7 @@
   rules:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
       changes: [fs/ocfs2/**/*, fs/dlm/**/*, fs/gfs2/**/*, fs/jbd2/**/*, fs/configfs/**/*]
-      variables: {LEGS: 'lab:lab-test', FAIL_ON: any, HISTORY_POLICY: pull}
+      variables: {LEGS: 'lab:standard', FAIL_ON: any, HISTORY_POLICY: pull}
     - if: $CI_PIPELINE_SOURCE == "schedule"
       variables: {LEGS: 'lab:nightly debug:all', FAIL_ON: new, HISTORY_POLICY: pull-push}
   before_script:

@@ -49,7 +49,7 @@ build() {
   local shards=${SHARDS:-1} leg kernel patterns file
   [[ $shards =~ ^[1-9][0-9]{0,2}$ ]] || die 2 "SHARDS=$shards: must be a number from 1 to 999"
   read -ra patterns <<<"${PATTERNS:-}"
-  export LEGS=${LEGS:-$KERNEL:lab-test}
+  export LEGS=${LEGS:-$KERNEL:standard}
   rm -rf "$root" "$artifacts"/{build,shard-*}.tar.zst "$artifacts/report"
   make_root "$root"
   mkdir "$root/build/runner"

@@ -171,6 +171,7 @@ END {
   for (i = 1; i <= count; i++) if (names[i] in smoke) choose(names[i], "smoke")
   apply_rules("keep")
   apply_rules("omit")
+  measured_total = total
   for (i = 1; i <= count; i++) {
     name = names[i]
     if (name in reason || (name in seconds && name in checkpoint)) continue
@@ -178,6 +179,8 @@ END {
     if (name in seconds || name in checkpoint || new_defects(name) != "") choose(name, "not measured")
     else { reason[name] = ""; chosen_count++ }
   }
+  # A case whose value is unknown must not displace others.
+  setting["budget"] += total - measured_total
   while ((name = best_case("defects")) != "") choose(name, "")
   for (i = 1; i <= defects; i++)
     if (!is_caught[defect[i]]) die("rules: every case that catches " defect[i] " is omitted: remove one of them from its rule")

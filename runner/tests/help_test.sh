@@ -57,7 +57,7 @@ check_completion Fencing.SplitOfTwoFencesTheHigherNumber try a.patch --cases Fen
 check_completion '' run --results Fencing
 check_completion '' exec node1 -- ls --l
 
-check 'list in a pipe: one line for each case' grep -qE '^Fencing\.SplitOfTwoFencesTheHigherNumber +2 nodes  (lab-test|standard) +(-|[0-9.]+ [a-z]+)  when ' <(lab list Fencing)
+check 'list in a pipe: one line for each case' grep -qE '^Fencing\.SplitOfTwoFencesTheHigherNumber +2 nodes  lab-test +(-|[0-9.]+ [a-z]+)  when ' <(lab list Fencing)
 env "${env_of_lab[@]}" COLUMNS=80 script -qec "$(printf '%q list' "$O2LAB")" /dev/null </dev/null | tr -d '\r' >"$tmp/table"
 check 'list on a terminal: a table' grep -qE '^CASE +NODES  SELECTION  LAST RUN$' "$tmp/table"
 check 'list on a terminal: fits into its width' test -z "$(grep -E '^.{81}' "$tmp/table" | grep ' ')"

@@ -17,11 +17,12 @@ selected_by_run() { lab run --gtest_list_tests "$@" | awk '/^[^ ]+\.$/ { suite =
 omitted=$(awk '$2 == "standard" { print $1 }' "$repository/cases/selection/lab-test.tsv" | sort)
 one=${omitted%%$'\n'*}
 check 'standard is lab-test plus the omitted cases' test "$(comm -3 <(names --selection standard) <(selected_by_run))" = "$omitted"
-check 'list marks the omitted cases' test "$(lab list --json | jq -r '.[] | select(.selection == "standard").name' | sort)" = "$omitted"
+check 'list marks the omitted cases' test "$(lab list --json | jq -r '.[] | select(.selection == "lab-test" and (.runs_by_default | not)).name' | sort)" = "$omitted"
 check 'lab-test has the smoke cases' test -z "$(comm -23 <(names --selection smoke) <(selected_by_run))"
 check 'a pattern selects omitted cases' grep -qxF "$one" <(selected_by_run "${one%%.*}.*")
 check '--gtest_filter selects omitted cases' test "$(selected_by_run --gtest_filter="$one")" = "$one"
 check 'a filter that only excludes cases keeps the selection' test "$(selected_by_run --gtest_filter='*-No.Such')" = "$(selected_by_run)"
+check 'the kernel debug has all standard cases' test "$(selected_by_run --kernel debug)" = "$(names --selection standard)"
 check 'another stack has all standard cases' test "$(names --selection lab-test --stack dlm)" = "$(names --selection standard --stack dlm)"
 
 # A repository with made-up cases. Each case costs 10 s, and the checkpoint of S.Far 5 s more than that of the others.
@@ -69,6 +70,10 @@ check 'coverage is recorded' choose "$tmp/blocks"
 check 'the most new blocks per second win, with the cost of checkpoints' test "$(chosen)" = 'S.Catcher S.Fence S.Near S.Smoke S.Wide'
 check 'the summary counts each block once' grep -qx 'ocfs2: 80 of the 205 blocks .*' "$tmp/out"
 check 'a case without evidence is not omitted' test "$(grep -c S.New "$data/lab-test.tsv")" = 0
+printf 'S.New\t1\t1\t10\n' >>"$tree/cases/times.tsv"
+choose
+check 'a case without coverage displaces no other' test "$(chosen)" = 'S.Catcher S.Fence S.Near S.New S.Smoke S.Wide'
+sed -i /S.New/d "$tree/cases/times.tsv"
 rules 'budget 0'
 check '--check reports a table that is out of date' fails_with 1 'run lab/choose-cases.sh' --check
 choose

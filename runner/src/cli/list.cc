@@ -32,30 +32,33 @@ static int run_list(const ListOptions& options) {
   const std::map<std::string, Duration> last = latest_case_durations(options.results);
   nlohmann::ordered_json out = nlohmann::ordered_json::array();
   std::vector<ListedCase> rows;
+  // Scripts know only the selections that a case can declare, lab-test and nightly.
+  const bool is_terminal = ::isatty(STDOUT_FILENO) == 1;
   for (const RegisteredCase& one : all_cases()) {
     if (!is_case_selected(options, one)) continue;
     const std::string name = one.full_name();
     const auto known = last.find(name);
-    const bool is_omitted =
-        one.spec.selection == Selection::ci && options.omitted_from_lab_test.contains(name);
-    const char* selection = is_omitted ? "standard" : name_of(one.spec.selection);
+    const bool is_standard = one.spec.selection == Selection::ci;
+    const bool is_omitted = is_standard && options.omitted_from_lab_test.contains(name);
     nlohmann::ordered_json entry{{"name", name},
                                  {"family", one.spec.suite},
                                  {"nodes", one.spec.nodes},
                                  {"guards", one.spec.guards},
-                                 {"selection", selection}};
+                                 {"selection", name_of(one.spec.selection)},
+                                 {"runs_by_default", is_standard && !is_omitted}};
     if (!one.spec.flavour.empty()) entry["kernel"] = one.spec.flavour;
     for (const auto& [node, kernel] : one.spec.kernels) entry["kernels"][std::to_string(node)] = kernel;
     if (!one.spec.part.empty()) entry["part"] = one.spec.part;
     if (known != last.end()) entry["last_seconds"] = to_seconds(known->second);
     out.push_back(entry);
-    rows.push_back(
-        {name, one.spec.nodes, selection, known == last.end() ? "-" : human(known->second), one.spec.guards});
+    rows.push_back({name, one.spec.nodes,
+                    is_omitted && is_terminal ? "standard" : name_of(one.spec.selection),
+                    known == last.end() ? "-" : human(known->second), one.spec.guards});
   }
   if (out.empty()) reject_unknown_patterns(options.patterns);
   if (options.json) {
     fmt::print("{}\n", json_text(out, 2));
-  } else if (::isatty(STDOUT_FILENO) == 1) {
+  } else if (is_terminal) {
     fmt::print("{}", case_list_table(rows, stdout_columns()));
   } else {
     // Scripts parse these lines, so their format must not change.

@@ -85,6 +85,7 @@ int run_cases(const RunArguments& given, const StopFd& stop) {
   worker_options.is_expected_failure = [&expected](const CaseResult& result) {
     return expected.is_expected_failure(result);
   };
+  report_omitted_cases(options);
   RunStrategy strategy(options, expected, std::move(earlier), pool_limits_for(options),
                        fits_this_host(options.run));
   strategy.set_warnings(kernel_warnings_by_case(options.run, cases_selected_by(options)));

@@ -128,7 +128,7 @@ int run_command(Args& args) {
   add_storage_option(args, options.storages);
   args.add(
           "--selection", options.selection,
-          "Set of cases to run. smoke: ten cases for a quick check after an edit; lab-test: the standard cases that find the most per CPU second, or all that match a PATTERN; standard: all cases except the nightly ones; all: every case; nightly: every case, with the kernel's default timeouts unless --topology is given")
+          "Set of cases to run. smoke: ten cases for a quick check after an edit; lab-test: the standard cases that test the most per CPU second, or all that match a PATTERN; standard: all cases except the nightly ones; all: every case; nightly: every case, with the kernel's default timeouts unless --topology is given")
       .one_of({"smoke", "lab-test", "standard", "all", "nightly"})
       .shows_default();
   add_jobs_option(

@@ -125,6 +125,16 @@ std::vector<const RegisteredCase*> cases_selected_by(const CaseChoice& choice) {
   return out;
 }
 
+void report_omitted_cases(const CaseChoice& choice) {
+  if (choice.selection != "lab-test") return;
+  CaseChoice standard = choice;
+  standard.selection = "standard";
+  if (const size_t count = cases_selected_by(standard).size() - cases_selected_by(choice).size(); count > 0)
+    fmt::print(stderr,
+               "o2lab: the selection lab-test omits {} standard cases: --selection standard runs them too\n",
+               count);
+}
+
 std::string missing_image_reason(const RunOptions& run_options, const CaseSpec& spec) {
   const std::string image = spec.topology.empty() ? "default" : find_topology(spec.topology).image;
   if (find_topology(effective_topology_name(spec, run_options.topology)).image != image)
@@ -225,7 +235,9 @@ void add_storage_option(Args& args, std::vector<std::string>& storages) {
 
 void load_and_select_cases(CaseChoice& choice, const RunOptions& run) {
   load_cases();
-  if (!gtest_filter_names_cases()) choice.omitted_from_lab_test = cases_omitted_from_lab_test(run.repository);
+  // Lockdep and KASAN need the cases with races, which add few blocks.
+  if (!gtest_filter_names_cases() && !KernelRef(run.flavour).is_instrumented())
+    choice.omitted_from_lab_test = cases_omitted_from_lab_test(run.repository);
   for (std::string& pattern : choice.patterns)
     if (is_case_file(pattern)) pattern = register_script(pattern);
   choice.typed_patterns = choice.patterns;

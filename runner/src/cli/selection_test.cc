@@ -73,6 +73,18 @@ TEST(LabTestSelection, OmitsCasesOfTheTableUnlessAPatternIsGiven) {
     EXPECT_TRUE(is_selected("Omitted", selection, {})) << selection;
 }
 
+TEST(LabTestSelection, ReportsHowManyCasesItOmits) {
+  topology_for("Case", "auto");  // registers the case
+  const auto report = [](const char* selection, std::vector<std::string> patterns) {
+    testing::internal::CaptureStderr();
+    report_omitted_cases({std::move(patterns), selection, {}, {}, {}, {}, {"SelectionTest.Case"}});
+    return testing::internal::GetCapturedStderr();
+  };
+  EXPECT_THAT(report("lab-test", {}), testing::HasSubstr("omits 1 standard cases: --selection standard"));
+  EXPECT_EQ(report("lab-test", {"SelectionTest.*"}), "");
+  EXPECT_EQ(report("smoke", {}), "");
+}
+
 TEST(LabTestTable, IsOptionalAndMustBeWellFormed) {
   const TemporaryDir dir{testing::TempDir()};
   EXPECT_THAT(cases_omitted_from_lab_test(dir.path()), testing::IsEmpty());

@@ -90,6 +90,7 @@ void add_cases(NightlyPlan& plan, const PlanOptions& options) {
     PlanOptions leg_options = options;
     leg_options.selection = leg.case_selection;
     leg_options.run.flavour = leg.kernel;
+    if (KernelRef(leg.kernel).is_instrumented()) leg_options.omitted_from_lab_test.clear();
     reject_unloadable_scripts(leg_options);
     std::vector<const RegisteredCase*> cases;
     for (const RegisteredCase& one : all_cases()) {
