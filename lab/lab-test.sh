@@ -39,7 +39,7 @@ if needs_debug_kernel && may_select '.kernel == "debug"' "$@"; then build_kernel
 if needs_unpatched_kernel && may_select .kernels "$@"; then
   O2LAB_MINIMAL=yes build_kernel "${kernel%@*}@none"
 elif [[ $kernel != *@* && $(jq -r .source.kind "build/kernel/$kernel@none/build.json" 2>/dev/null) == tree ]]; then
-  # o2lab cannot tell whether this kernel predates an edit of the tree. Without the link, it skips the cases that need the kernel.
+  # This kernel may have been built before the last edit of the tree. Remove its link, so that o2lab skips the cases that need it.
   rm "build/kernel/$kernel@none"
 fi
 
