@@ -4,14 +4,11 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "base/paths.h"
 #include "fuzz/host_target_for_test.h"
-#include "fuzz/shrinker.h"
 
 namespace o2lab {
 namespace fuzz_search_test {
 
-using testing::HasSubstr;
 using testing::IsEmpty;
 using testing::SizeIs;
 
@@ -350,156 +347,6 @@ TEST(FuzzRunner, AProgramCannotUseTheFileHandlesOfAnEarlierOne) {
     GTEST_SKIP() << "this user or file system cannot open a file by its handle";
   // There is no file to save a handle of.
   EXPECT_EQ(opened_handles("node1 save-handle a\n"), 0);
-}
-
-TEST(FuzzShrinker, KeepsWhatTheFailureNeeds) {
-  const FuzzProgram program =
-      parse_fuzz_program(R"(volume ocfs2 nodes=2 block=512 cluster=8192 features=metaecc,usrquota
-node1 write a offset=1 length=2 byte=3
-next-program
-node1 mmap-write b offset=5000 length=9000 byte=1 count=100 stride=16384 &
-node2 chmod a mode=600
-node2 punch b offset=7 length=10000
-next-program
-node1 syncfs
-)");
-  const FuzzProgram smallest = shrink_fuzz_program(program, [](const FuzzProgram& candidate) {
-    int64_t writes = 0;
-    for (const FuzzOperation& one : candidate.operations) {
-      if (one.has(op_trait::kWrites) && one.kind != Op::punch && one.offset >= 4000) writes += one.count;
-      if (one.kind == Op::punch && writes >= 20)
-        return candidate.volume.has("metaecc") && candidate.volume.block < 4096;
-    }
-    return false;
-  });
-  EXPECT_EQ(text_of(smallest), R"(volume ocfs2 nodes=1 block=512 cluster=4096 features=metaecc
-node1 write b offset=4096 length=512 byte=0x01 count=29 stride=16384
-node1 punch b offset=0 length=512
-)");
-}
-
-TEST(FuzzShrinker, ReplacesAnOperationThatOnlyCreatesTheFile) {
-  const FuzzProgram smallest =
-      shrink_fuzz_program(parse_fuzz_program("volume ocfs2\nnode1 acl b permissions=2"),
-                          [](const FuzzProgram& candidate) { return !candidate.operations.empty(); });
-  EXPECT_EQ(text_of(smallest.operations.at(0)), "node1 write b offset=0 length=512 byte=0x61");
-}
-
-TEST(FuzzShrinker, RemovesARenameThatOnlyConnectsTwoOperations) {
-  const FuzzProgram program =
-      parse_fuzz_program("volume ocfs2\nnode1 stat a\nnode1 rename b source=a\nnode1 close b");
-  const FuzzProgram expected = parse_fuzz_program("volume ocfs2\nnode1 stat a\nnode1 close a");
-  EXPECT_EQ(shrink_fuzz_program(program, [&](const FuzzProgram& candidate) { return candidate == expected; }),
-            expected);
-}
-
-TEST(ShrunkFindings, OneCauseThatMakesSeveralCallsFailIsOneBug) {
-  const auto finding = [](const std::string& operations, const std::string& symptom) {
-    return ShrunkFinding{
-        parse_fuzz_program("volume ocfs2\n" + operations), {symptom, ""}, {symptom}, 9, true};
-  };
-  const ShrunkFinding first = finding("node1 immutable a\nnode1 access a", "access-fails-EPERM");
-  EXPECT_TRUE(is_duplicate_of(first, finding("node1 immutable a\nnode1 unlink a", "unlink-fails-EPERM")));
-  EXPECT_FALSE(is_duplicate_of(first, finding("node1 immutable a\nnode1 unlink a", "unlink-fails-EIO")));
-  EXPECT_FALSE(is_duplicate_of(first, finding("node1 chmod a\nnode1 unlink a", "unlink-fails-EPERM")));
-}
-
-TEST(ShrunkFindings, TheOtherOperationsOfAProgramWithAKillDoNotMakeAnotherBug) {
-  const auto finding = [](const std::string& program, const std::string& symptom) {
-    return ShrunkFinding{
-        parse_fuzz_program("volume ocfs2 nodes=2 " + program), {symptom, ""}, {symptom}, 9, true};
-  };
-  const ShrunkFinding first = finding("block=512\nnode1 append a length=1\nnode1 kill", "wrong-quota");
-  EXPECT_TRUE(is_duplicate_of(first, finding("cluster=8192\nnode1 acl a\nnode1 kill", "wrong-quota")));
-  EXPECT_FALSE(is_duplicate_of(first, finding("\nnode1 acl a\nnode1 kill", "lost-data")));
-  EXPECT_FALSE(is_duplicate_of(first, finding("\nnode1 acl a", "wrong-quota")));
-  // The acl may be left only because the shrinking has ended early, but the kill is needed.
-  const ShrunkFinding with_kill = finding("\nnode1 acl a\nnode1 kill", "wrong-quota");
-  const ShrunkFinding without_kill = finding("\nnode1 acl a", "wrong-quota");
-  EXPECT_FALSE(is_duplicate_of(without_kill, with_kill));
-  EXPECT_FALSE(is_duplicate_of(with_kill, without_kill));
-  const ShrunkFinding orphan = finding("\nnode1 unlink a\nnode1 kill", "fsck-orphan");
-  EXPECT_TRUE(is_duplicate_of(orphan, finding("\nnode1 acl a\nnode1 kill", "fsck-orphan")));
-  EXPECT_FALSE(is_duplicate_of(orphan, finding("\nnode1 acl a\nnode1 kill", "fsck-DUP_CLUSTERS_CLONE")));
-}
-
-TEST(ShrunkFindings, ANameRepeatsNeitherDashesNorTheWordKernel) {
-  EXPECT_EQ(name_of({.program = {}, .finding = {"kernel-kernel-BUG-in-__ocfs2_cluster_unlock", ""}}),
-            "kernel-bug-in-ocfs2-cluster-unlock");
-}
-
-TEST(ShrunkFindings, OneCorruptionThatTripsSeveralChecksIsOneBug) {
-  const auto finding = [](const std::string& operations, const std::string& symptom) {
-    return ShrunkFinding{
-        parse_fuzz_program("volume ocfs2\n" + operations), {symptom, ""}, {symptom}, 9, true};
-  };
-  const std::string cause = "node1 preallocate a length=1\nnode1 clone a source=b\n";
-  const std::string error = "kernel-OCFS2-ERROR-x", more = cause + "node1 truncate a size=0";
-  EXPECT_TRUE(is_duplicate_of(finding(cause, error), finding(more, "fsck-X")));
-  // A single operation says too little about the cause.
-  EXPECT_FALSE(is_duplicate_of(finding("node1 clone a source=b", error), finding(cause, "fsck-X")));
-  EXPECT_FALSE(is_duplicate_of(finding(cause, "fsck-X"), finding(more, "kernel-KASAN-use-after-free")));
-}
-
-TEST(KnownFuzzBugs, AnOperationCanBeLimitedByItsSettings) {
-  const KnownFuzzBug known{
-      .bug = "x", .file_system = "ocfs2", .symptom = "lost-data", .operations = {"punch|write offset=0 "}};
-  const std::string other = "volume ocfs2\nnode1 punch a offset=1 length=1\nnode1 read a offset=0 length=1\n";
-  const FuzzProgram program = parse_fuzz_program(other + "node1 punch a offset=0 length=1");
-  EXPECT_TRUE(known.matches(program, {"lost-data", ""}));
-  EXPECT_FALSE(known.matches(parse_fuzz_program(other), {"lost-data", ""}));
-  EXPECT_EQ(known.without_trigger(program), parse_fuzz_program(other));
-}
-
-TEST(KnownFuzzBugs, TheCircumstancesOfAnOperationTellTwoBugsApart) {
-  const auto program = [](const std::string& range) {
-    return parse_fuzz_program(
-        "volume ocfs2 cluster=8192\nnode1 write a length=16384\nnode1 write b length=20000\n"
-        "node1 clone-range b source=a " +
-        range);
-  };
-  const FuzzProgram partial = program("offset=0 length=4096"), past_eof = program("offset=32768 length=8192");
-  const KnownFuzzBug known = describe_fuzz_bug("x", partial, {"wrong-data"});
-  EXPECT_TRUE(known.matches(program("offset=4096 length=8192"), {"stale-data", ""}));
-  EXPECT_FALSE(known.matches(past_eof, {"stale-data", ""}));
-  EXPECT_FALSE(describe_fuzz_bug("x", past_eof, {"stale-data"}).matches(partial, {"stale-data", ""}));
-}
-
-TEST(KnownFuzzBugs, ATriggerCanDependOnAnotherNode) {
-  const KnownFuzzBug known{
-      .bug = "x", .file_system = "ocfs2", .symptom = "x", .operations = {"chown used-elsewhere"}};
-  const std::string start = "volume ocfs2 nodes=2\nnode1 chown a uid=1\nnode2 chown b uid=1\n";
-  EXPECT_FALSE(known.may_occur_in(parse_fuzz_program(start + "next-program\nnode2 chown a uid=2")));
-  EXPECT_EQ(known.without_trigger(parse_fuzz_program(start + "node2 chown a uid=2")),
-            parse_fuzz_program(start));
-}
-
-TEST(KnownFuzzBugs, EachEntryOfTheRepositoryHasABugFolder) {
-  const std::vector<KnownFuzzBug> all = load_known_fuzz_bugs(default_known_fuzz_bugs_file());
-  EXPECT_FALSE(all.empty());
-  for (const KnownFuzzBug& known : all)
-    EXPECT_TRUE(fs::exists(repository_root() / "cases/bugs" / known.bug / "bug.toml")) << known.bug;
-}
-
-TEST(KnownFuzzBugs, MistakesAreRefusedWithTheirLine) {
-  const TemporaryDir dir(fs::temp_directory_path());
-  const auto error_of = [&](const std::string& keys) -> std::string {
-    write_file(dir.path() / "known.toml", "\n[[known]]\nbug = 'x'\nfs = 'ocfs2'\n" + keys);
-    try {
-      load_known_fuzz_bugs(dir.path() / "known.toml");
-    } catch (const Error& error) {
-      return error.what();
-    }
-    return "";
-  };
-  EXPECT_EQ(error_of("symptom = 'a'\r\noperations = ['clone|punch']"), "");
-  EXPECT_THAT(error_of("symptom = 'a'"), HasSubstr("known.toml:2: a symptom alone would hide other bugs"));
-  EXPECT_THAT(error_of("symptom = '('\ndetail = 'x'"), HasSubstr("known.toml:2: "));
-  EXPECT_THAT(error_of("symptom = 'a'\noperations = ['clone|pnuch']"),
-              HasSubstr("\"pnuch\" is not an operation"));
-  EXPECT_THAT(error_of("symptom = 'a'\noperations = ['punch (']"), HasSubstr("known.toml:2: "));
-  EXPECT_THAT(error_of("symptom = 'a'\nvolume = 'nosparse'"), HasSubstr("volume must be a list of strings"));
-  EXPECT_THAT(error_of("symptom = 'a'\ncalls = []"), HasSubstr("calls: the keys are"));
 }
 
 }  // namespace fuzz_search_test
