@@ -115,12 +115,10 @@ void CheckpointBuilder::make_bases(const ClusterPlan& plan, const std::map<int, 
   // With an empty modules disk, a base cannot contain anything of the module build for which it was created.
   const fs::path empty_disk = plan.log_dir / "no-modules";
   write_file(empty_disk, "");
-  const fs::path config = plan.log_dir / "config";
   for (const auto& [node, writer] : writers) {
     KernelBuild& kernel = kernels_without_modules_[node] = kernel_of(plan, node);
     kernel.modules = empty_disk;
-    write_file(config, read_file_or_empty(kernel.dir / "config"));  // the stack dlm checks its options
-    kernel.dir = plan.log_dir;                                      // has no kLineProbeScript
+    kernel.dir = plan.log_dir;  // has no kLineProbeScript
     bare.kernels[node] = &kernel;
   }
   live_cluster_.create_cluster(bare);
@@ -133,7 +131,6 @@ void CheckpointBuilder::make_bases(const ClusterPlan& plan, const std::map<int, 
   on_each(nodes, [&](Node& node) { cluster.save_base(node, {writers.at(node.number()).dir(), {}}); });
   live_cluster_.destroy_cluster();
   fs::remove(empty_disk);
-  fs::remove(config);
   fail_if_kernel_reported();
   for (auto& [node, writer] : writers)
     complete(writer,
