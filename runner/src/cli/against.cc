@@ -54,13 +54,13 @@ int run_against(const RunArguments& given, const StopFd& stop) {
     ensure_kernel_built(options.run.repository, kernel, stop, stdout);
     RunOptions on_kernel = options.run;
     on_kernel.flavour = kernel;
-    for (const RegisteredCase* one : cases_selected_by(options))
-      build_deferred_modules_for_case(on_kernel, one->spec, stop);
+    build_deferred_modules_for_cases(on_kernel, options, stop);
   }
   build_layers_for_cases(options.run, cases_selected_by(options), stop);
   const WorkerPool::Limits limits = pool_limits_for(options);
   const KernelBuild base = load_kernel(options.run.repository, options.against);
   accepted_costs.keep_fixes_added_by(load_kernel(options.run.repository, options.run.flavour), base);
+  report_omitted_cases(options);
   AgainstStrategy strategy(options, comparable_cases(options), describe(base), limits.workers,
                            accepted_costs);
   return run_trials(strategy, options.run, limits, stop);

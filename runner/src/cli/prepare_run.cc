@@ -93,6 +93,11 @@ void build_deferred_modules_for_case(const RunOptions& run, const CaseSpec& spec
     build_deferred_modules(run, kernel, stop);
 }
 
+void build_deferred_modules_for_cases(const RunOptions& run, const CaseChoice& cases, const StopFd& stop) {
+  for (const RegisteredCase* one : cases_selected_by(cases))
+    build_deferred_modules_for_case(run, one->spec, stop);
+}
+
 std::string kernel_mismatch_warning(const KernelBuild& main, const KernelBuild& other) {
   const KernelRef ref(other.flavour);
   const auto differs = [&](const char* key) {
@@ -143,10 +148,10 @@ void build_for_run(const RunOptions& run, const StopFd& stop, const std::string&
 }
 
 void build_for_cases(const RunOptions& run, const CaseChoice& cases, const StopFd& stop) {
+  build_deferred_modules_for_cases(run, cases, stop);
   std::set<std::string> kernels, images;
   for (const RegisteredCase& one : all_cases()) {
     if (!is_case_selected(cases, one)) continue;
-    build_deferred_modules_for_case(run, one.spec, stop);
     kernels.merge(kernel_flavours_for_case(run, one.spec));
     images.insert(find_topology(effective_topology_name(one.spec, run.topology)).image);
   }

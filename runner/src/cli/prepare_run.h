@@ -28,6 +28,7 @@ bool may_load_gfs2(const RunOptions& run, const CaseSpec& spec);
 
 /// Adds the deferred modules to the kernels of a case for which may_load_gfs2() is true.
 void build_deferred_modules_for_case(const RunOptions& run, const CaseSpec& spec, const StopFd& stop);
+void build_deferred_modules_for_cases(const RunOptions& run, const CaseChoice& cases, const StopFd& stop);
 
 /// Returns a warning if `other`, a kernel that only some cases need, may lack the changes that the run's
 /// kernel `main` has. Returns an empty string otherwise.
