@@ -342,6 +342,10 @@ void LabFuzzTarget::drain_consoles() {
   }
 }
 
+std::vector<FuzzFinding> LabFuzzTarget::take_late_findings() {
+  return watch([](std::vector<FuzzFinding>&) {});
+}
+
 void LabFuzzTarget::leave_clean_volume() {
   // The default format is used because mkfs itself damages some others.
   if (!is_usable_ || !mounted_nodes_.empty()) return;

@@ -189,6 +189,11 @@ void CaseRecord::tolerate_reports(std::string text) {
   tolerated_kernel_report_texts_.push_back(std::move(text));
 }
 
+void CaseRecord::stop_tolerating_reports(const std::string& text) {
+  const std::lock_guard lock(mutex_);
+  std::erase(tolerated_kernel_report_texts_, text);
+}
+
 bool CaseRecord::failed() const {
   const std::lock_guard lock(mutex_);
   return failure_ != FailureClass::none || interrupted_by_user_;

@@ -66,6 +66,8 @@ class CaseRecord {
   void tolerate_reports(std::string text);
   /// Name in earlier releases.
   void only_note_reports(std::string text) { tolerate_reports(std::move(text)); }
+  /// Undoes tolerate_reports() with the same `text`, for the reports that arrive from now on.
+  void stop_tolerating_reports(const std::string& text);
 
   /// Expects the audit `name` to report at least one finding that contains `text`. Without a text, any
   /// finding matches, except a timeout of the audit itself.

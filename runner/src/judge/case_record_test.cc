@@ -230,5 +230,17 @@ TEST(CaseRecord, ToleratedReportIsRecordedButDoesNotFailTheCase) {
   EXPECT_TRUE(record.failed()) << "other reports still count";
 }
 
+TEST(CaseRecord, ReportsFailTheCaseAgainAfterTheirToleranceHasEnded) {
+  CaseRecord record;
+  record.tolerate_reports("o2dlm_lock");
+  record.tolerate_reports("");
+  EXPECT_FALSE(record.report(1, report(ReportKind::bug, "BUG o2hb_region: objects remaining")));
+  record.stop_tolerating_reports("");
+  EXPECT_FALSE(record.report(1, report(ReportKind::bug, "BUG o2dlm_lockname: objects remaining")));
+  EXPECT_FALSE(record.failed());
+  EXPECT_TRUE(record.report(1, report(ReportKind::bug, "BUG o2hb_region: objects remaining")));
+  EXPECT_TRUE(record.failed());
+}
+
 }  // namespace case_record_test
 }  // namespace o2lab
