@@ -126,10 +126,16 @@ run_one_planted_defect() {
 
 run_planted() { run_each_item run_one_planted_defect; }
 
-list_tools() { echo 'item debugging'; }
+list_tools() { printf 'item %s\n' debugging emulated-kvm; }
 
 run_one_tool_test() {
-  if command -v gdb >/dev/null; then run_script "$root/runner/tests/debug_test.sh" "$kernel"; else skip_reason='needs gdb'; fi
+  if [[ $1 == emulated-kvm ]]; then
+    if ((EUID == 0)); then run_script "$root/runner/tests/kvm_test.sh" "$kernel"; else skip_reason='needs root'; fi
+  elif command -v gdb >/dev/null; then
+    run_script "$root/runner/tests/debug_test.sh" "$kernel"
+  else
+    skip_reason='needs gdb'
+  fi
 }
 
 run_tools() { run_each_item run_one_tool_test; }

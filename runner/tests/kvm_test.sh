@@ -1,0 +1,86 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Tests o2lab under KVM on a host that need not have KVM. QEMU emulates AMD-V, so a Debian in an emulated machine has a working
+# /dev/kvm. An ordinary user runs the cases there through `o2lab run --connect`. Needs root to build that machine's disk, and 8 GB
+# of memory. KEEP=1 keeps the run directories and the machine's console log.
+# Usage: O2LAB=build/o2lab runner/tests/kvm_test.sh [KERNEL [CASE…]]      the cases are run in addition, with --accel kvm
+set -euo pipefail
+
+# shellcheck source=runner/tests/lib.sh
+source "$(dirname "$0")/lib.sh"
+export O2LAB_ROOT=${O2LAB_ROOT:-$repository}
+kernel=${1:-stock} further_cases=("${@:2}")
+image=$O2LAB_ROOT/build/image/cloud-host
+port=$((20000 + RANDOM % 10000))
+limit=3600 # for each call of `lab`
+machine_pid=''
+
+clean_up() {
+  if [[ -n $machine_pid ]]; then kill -9 "$machine_pid" && wait "$machine_pid"; fi 2>/dev/null || true
+  kill_lab_processes
+  rm -rf "$rt" "$tmp/disk.qcow2"
+  if [[ -n ${KEEP:-} ]]; then echo "# runs: $tmp"; else rm -rf "$tmp"; fi
+}
+trap clean_up EXIT
+
+build_disk() {
+  local packages
+  # These are the packages that `o2lab run --connect` requires on the other host.
+  read -ra packages < <(sed -n 's/^O2LAB_PACKAGES:[A-Z]*=//p' "$(dirname "$O2LAB")/CMakeCache.txt")
+  O2LAB_BUILD=$O2LAB_ROOT/build "$repository/images/cloud/build.sh" --host rsync "${packages[@]}"
+}
+
+start_machine() {
+  # With XSAVE, the kernel of a node reports an "XSAVE consistency problem", which is a gap in the emulation of AMD-V. The other
+  # features depend on XSAVE, or are slow in the emulator.
+  local cpu=max,-xsave,-xsaveopt,-xgetbv1,-avx,-avx2,-f16c,-fma,-pku,-mpx,-vaes,-erms,-fsrm
+  qemu-img create -q -f qcow2 -b "$(realpath "$image/disk.img")" -F raw "$tmp/disk.qcow2"
+  setpriv --pdeathsig KILL qemu-system-x86_64 -nodefaults -no-user-config -display none -machine q35,usb=off \
+    -accel tcg,thread=multi,tb-size=1024 -cpu "$cpu" -smp 2 -m 6G -no-reboot -serial "file:$tmp/console.log" \
+    -kernel "$image/vmlinuz" -initrd "$image/initrd.img" \
+    -append 'root=LABEL=cloud ro console=ttyS0 mitigations=off no_timer_check tsc=reliable nowatchdog' \
+    -drive "file=$tmp/disk.qcow2,if=virtio,cache=unsafe" -device virtio-rng-pci \
+    -netdev "user,id=net,restrict=on,ipv6=off,hostfwd=tcp:127.0.0.1:$port-:22" -device virtio-net-pci,netdev=net,romfile= </dev/null &
+  machine_pid=$!
+}
+
+as_root_in_machine() {
+  ssh -i "$image/user_key" -p "$port" -o BatchMode=yes -o ConnectTimeout=20 -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null \
+    -o LogLevel=ERROR root@127.0.0.1 "$1" </dev/null
+}
+
+has_booted() { as_root_in_machine 'test -c /dev/kvm' 2>"$tmp/ssh.log"; }
+
+# run_in_machine NAME ARGUMENT…: the results are in $tmp/NAME/latest.
+run_in_machine() {
+  lab run --connect "qemu+ssh://user@127.0.0.1:$port?keyfile=$image/user_key&no_verify=1" --kernel "$kernel" --jobs 1 --no-skips \
+    --bundles 0 --gtest_brief=1 --results "$tmp/$1" "${@:2}" </dev/null
+}
+
+results_match() { jq -e "$2" "$tmp/$1/latest/results.json" >/dev/null; } # NAME JQ_FILTER
+
+if ((EUID != 0)); then
+  echo 'kvm_test.sh: run this script as root: it installs Debian packages in a chroot' >&2
+  exit 3
+fi
+build_disk
+start_machine
+if ! until_true 600 has_booted; then
+  not_ok 'the emulated machine has /dev/kvm' "$(cat "$tmp/ssh.log")" "$(tail -n 3 "$tmp/console.log")"
+  summary
+fi
+as_root_in_machine 'useradd --create-home --groups kvm user && cp -r .ssh ~user/ && chown -R user: ~user'
+
+computing=Walk.EightWalkersAtOnce waiting=Maps.MountWaitsForTheMembersOfItsOwnRegion
+check 'the default accelerator: the cases pass' run_in_machine default "$computing" "$waiting"
+check 'the default accelerator: the run has the timeouts of a host without KVM' results_match default '.topology == "kernel-defaults"'
+check 'the default accelerator: only the case that computes has used KVM' \
+  results_match default "[.cases[] | select(.facts.used_kvm) | .suite + \".\" + .name] == [\"$computing\"]"
+
+check '--accel kvm: a node dies, is recovered and boots again' \
+  run_in_machine kvm --accel kvm --topology short Fencing.FencedNodeComesBackAndMounts "${further_cases[@]}"
+check '--accel kvm: the results name the accelerator' results_match kvm '.accel == "kvm"'
+
+check 'nodes with two CPUs: the case passes' run_in_machine smp --topology smp "$computing"
+check 'nodes with two CPUs: they have used KVM' results_match smp '.accel == "kvm" or all(.cases[]; .facts.used_kvm)'
+summary
