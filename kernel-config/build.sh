@@ -128,6 +128,8 @@ main() {
   local tool out
   for tool in gcc:gcc make:make patch:patch sha256sum:coreutils jq:jq; do require_tool "${tool%:*}" "${tool#*:}"; done
   series_load
+  # An unknown part is refused before Debian's archive is queried.
+  if [[ -n ${SERIES_END:-} && $mode =~ modules|whole|files ]]; then patch_count_through_part "$SERIES_END" >/dev/null; fi
   source_choose_version
   prepend_fixes_to_series
   report_applied_fixes

@@ -25,7 +25,8 @@ make_tree() {
   echo '{}' | tee "$1/build/kernel/lab/build.json" >"$1/build/image/default/image.json"
 }
 make_tree "$tree"
-export O2LAB_ROOT=$tree
+# The cache is empty, as on a new host.
+export O2LAB_ROOT=$tree XDG_CACHE_HOME=$tmp/cache
 unset GTEST_TOTAL_SHARDS GTEST_SHARD_INDEX
 
 # refused NAME CODE REGEX ARGUMENT…: checks that o2lab exits with CODE and prints exactly one line on stderr, which matches REGEX.
