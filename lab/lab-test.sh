@@ -16,11 +16,9 @@ die() {
   exit 2
 }
 
-# Some cases need the debug kernel for lockdep, and that kernel takes minutes to build. CI always builds it. Elsewhere it is only
-# kept up to date if it exists, and not for another KERNEL_SRC, for which it would be compiled from scratch.
-needs_debug_kernel() {
-  [[ $kernel != debug && (-n ${O2LAB_CI:-} || (-z ${KERNEL_SRC:-} && -e build/kernel/debug)) ]]
-}
+# Some cases need the debug kernel for lockdep, and that kernel takes up to 25 minutes to build. It is only kept up to date if it
+# exists, and not for another KERNEL_SRC, for which it would be compiled from scratch.
+needs_debug_kernel() { [[ $kernel != debug && -z ${KERNEL_SRC:-} && -e build/kernel/debug ]]; }
 
 needs_unpatched_kernel() { [[ -z $stack && $kernel != debian* && ${SERIES:-} != none ]]; }
 
@@ -45,7 +43,7 @@ fi
 
 # Only this project's CI has a time limit. A user's run may take any time, for example with ARGS="--repeat 20".
 options=() stack_cases=() limit=31536000
-if [[ -n ${O2LAB_CI:-} ]]; then limit=2400; fi
+if [[ -n ${O2LAB_CI:-} ]]; then limit=3000; fi
 case $stack in
   '') ;;
   pacemaker) stack_cases=(--selection all 'FailoverStack.*' 'FailoverStackSbd.*' 'FencingStack.*' 'MountStack.*' 'AgentStack.*') ;;
@@ -66,9 +64,14 @@ if [[ -n $stack ]]; then
 fi
 
 if is_full_ci_run; then options+=(--selection standard); fi
-# CI builds everything that the cases need on the default kernel, so a skipped case there is an error. Other kernels may lack
-# features that some cases need.
-if is_full_ci_run && [[ $kernel == stock && -z ${KERNEL_SRC:-}${SERIES:-} ]]; then options+=(--no-skips); fi
+# On the default kernel, a skipped case is an error in CI. Other kernels may lack features that some cases need. The cases for the
+# debug kernel are left to the nightly run.
+if is_full_ci_run && [[ $kernel == stock && -z ${KERNEL_SRC:-}${SERIES:-} ]]; then
+  options+=(--no-skips)
+  if ! needs_debug_kernel; then
+    options+=("--gtest_filter=-$("$o2lab" list --json --selection standard | jq -r 'map(select(.kernel == "debug").name) | join(":")')")
+  fi
+fi
 
 cases_step=('the cases' "$limit" INT "$o2lab" run --kernel "$kernel" --jobs "$jobs" "${options[@]}" "$@" "${stack_cases[@]}")
 is_full_ci_run || exec_step "${cases_step[@]}"

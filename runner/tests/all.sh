@@ -23,12 +23,6 @@ run_step 'compiling the tests' 1800 TERM ninja -C build/runner --quiet o2lab_tes
 echo '# unit tests of o2lab'
 run_step 'unit tests' 600 ABRT build/runner/o2lab_test --gtest_brief=1
 
-configure_cmake runner asan -DCMAKE_BUILD_TYPE=Debug -DO2LAB_SANITIZE=ON \
-  -DCMAKE_CXX_COMPILER_LAUNCHER=ccache -DCMAKE_C_COMPILER_LAUNCHER=ccache
-run_step 'compiling the tests with sanitizers' 2400 TERM ninja -C build/asan --quiet o2lab_test
-echo '# unit tests of o2lab, again with sanitizers'
-run_step 'unit tests with sanitizers' 900 ABRT build/asan/o2lab_test --gtest_brief=1
-
 O2LAB=$root/$o2lab run_step 'command line tests' 600 TERM runner/tests/cli_test.sh
 O2LAB=$root/$o2lab run_step 'tests of the help' 120 TERM runner/tests/help_test.sh
 O2LAB=$root/$o2lab run_step 'tests of the manual' 300 TERM runner/tests/docs_test.sh

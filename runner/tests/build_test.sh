@@ -58,11 +58,11 @@ printf '.PHONY: test lab-test\ntest lab-test:\n\t@cat $@.log\n' >"$tmp/tree/Make
 gtest_log() { printf '[==========] 10 tests from 2 test suites ran. (5 ms total)\n[  PASSED  ] %d tests.\n[  SKIPPED ] 1 test.\n' "$1"; }
 {
   echo '3 passed, 0 failed'
-  echo '# unit tests of o2lab' && gtest_log 9
-  echo '# unit tests of o2lab, again with sanitizers' && gtest_log 7
+  echo '# unit tests of the membership agent' && gtest_log 9
+  echo '# unit tests of o2lab' && gtest_log 7
 } >"$tmp/tree/test.log"
 { gtest_log 9 && echo '9 passed, 0 failed, 1 skipped'; } >"$tmp/tree/lab-test.log"
-check '.ci/run counts each test once' test "$(env -u MAKEFLAGS -u MAKELEVEL "$tmp/tree/.ci/run" | tail -n1)" = '21 passed, 2 failed, 2 skipped'
+check '.ci/run counts each test once' test "$(env -u MAKEFLAGS -u MAKELEVEL "$tmp/tree/.ci/run" | tail -n1)" = '28 passed, 2 failed, 3 skipped'
 check 'kernel-config/test.sh counts tests, not their assertions' \
   test "$("$repository/kernel-config/test.sh" every_patch_is_listed)" = '1 passed, 0 failed, 0 skipped'
 

@@ -126,16 +126,18 @@ run_one_planted_defect() {
 
 run_planted() { run_each_item run_one_planted_defect; }
 
-list_tools() { printf 'item %s\n' debugging emulated-kvm; }
+list_tools() { printf 'item %s\n' debugging emulated-kvm sanitizers; }
 
 run_one_tool_test() {
-  if [[ $1 == emulated-kvm ]]; then
-    if ((EUID == 0)); then run_script "$root/runner/tests/kvm_test.sh" "$kernel"; else skip_reason='needs root'; fi
-  elif command -v gdb >/dev/null; then
-    run_script "$root/runner/tests/debug_test.sh" "$kernel"
-  else
-    skip_reason='needs gdb'
-  fi
+  case $1 in
+    debugging) if command -v gdb >/dev/null; then run_script "$root/runner/tests/debug_test.sh" "$kernel"; else skip_reason='needs gdb'; fi ;;
+    emulated-kvm) if ((EUID == 0)); then run_script "$root/runner/tests/kvm_test.sh" "$kernel"; else skip_reason='needs root'; fi ;;
+    sanitizers)
+      run_script make -C "$repository" sanitizer-test
+      # make exits with 2 for any failure.
+      if ((code == 2)); then code=1; fi
+      ;;
+  esac
 }
 
 run_tools() { run_each_item run_one_tool_test; }
