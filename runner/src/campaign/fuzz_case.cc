@@ -43,8 +43,7 @@ void fuzz_in_case(Lab& lab, const FuzzCaseLimits& limits, FuzzSearchOptions opti
   // Nodes that a finding has left unusable go on reporting its consequences.
   if (target.is_usable()) {
     lab.record().stop_tolerating_reports("");
-    for (const FuzzFinding& finding : target.take_late_findings())
-      lab.record().fail(FailureClass::kernel, finding.text());
+    target.fail_case_for_late_reports();
   }
   target.leave_clean_volume();
   for (const FuzzSuspect& suspect : job.suspects) job.shrunk.push_back({suspect.history, suspect.finding});

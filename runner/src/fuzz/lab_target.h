@@ -31,8 +31,8 @@ class LabFuzzTarget : public FuzzTarget {
 
   /// Boots all nodes again, which makes the target usable. The deaths of nodes so far do not fail the case.
   void restart_nodes();
-  /// Returns the findings for kernel reports that have arrived since the last call on the nodes.
-  std::vector<FuzzFinding> take_late_findings();
+  /// Fails the case for each kernel report that has arrived since the last call on the nodes.
+  void fail_case_for_late_reports();
   /// Puts an empty volume on the disk, so that the audits after the case do not report damage a second time.
   void leave_clean_volume();
 
