@@ -125,14 +125,13 @@ std::vector<const RegisteredCase*> cases_selected_by(const CaseChoice& choice) {
   return out;
 }
 
-void report_omitted_cases(const CaseChoice& choice) {
+void report_omitted_cases(const CaseChoice& choice, std::string_view option) {
   if (choice.selection != "lab-test") return;
   CaseChoice standard = choice;
   standard.selection = "standard";
   if (const size_t count = cases_selected_by(standard).size() - cases_selected_by(choice).size(); count > 0)
-    fmt::print(stderr,
-               "o2lab: the selection lab-test omits {} standard cases: --selection standard runs them too\n",
-               count);
+    fmt::print(stderr, "o2lab: the selection lab-test omits {} standard cases: {} runs them too\n", count,
+               option);
 }
 
 std::string missing_image_reason(const RunOptions& run_options, const CaseSpec& spec) {

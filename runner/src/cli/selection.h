@@ -51,8 +51,8 @@ void reject_unknown_patterns(const std::vector<std::string>& patterns);
 bool is_case_selected(const CaseChoice& choice, const RegisteredCase& one);
 std::vector<const RegisteredCase*> cases_selected_by(const CaseChoice& choice);
 /// Prints on stderr how many standard cases the table of the selection lab-test omits from this choice, if
-/// any.
-void report_omitted_cases(const CaseChoice& choice);
+/// any. `option` is the way to select them.
+void report_omitted_cases(const CaseChoice& choice, std::string_view option = "--selection standard");
 
 /// Returns why the image that the case needs is unavailable, or an empty string if it is available.
 std::string missing_image_reason(const RunOptions& run_options, const CaseSpec& spec);

@@ -92,7 +92,7 @@ void add_cases(NightlyPlan& plan, const PlanOptions& options) {
     leg_options.run.flavour = leg.kernel;
     if (KernelRef(leg.kernel).is_instrumented()) leg_options.omitted_from_lab_test.clear();
     reject_unloadable_scripts(leg_options);
-    report_omitted_cases(leg_options);
+    report_omitted_cases(leg_options, fmt::format("--leg {}:standard", leg.kernel));
     std::vector<const RegisteredCase*> cases;
     for (const RegisteredCase& one : all_cases()) {
       const std::string& flavour = effective_flavour(one.spec, leg.kernel);
