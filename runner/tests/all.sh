@@ -21,7 +21,7 @@ O2MEMBER=$root/build/agent/o2member run_step 'membership agent command line' 120
 
 run_step 'compiling the tests' 1800 TERM ninja -C build/runner --quiet o2lab_test
 echo '# unit tests of o2lab'
-run_step 'unit tests' 600 ABRT build/runner/o2lab_test --gtest_brief=1
+run_step 'unit tests' 900 ABRT build/runner/o2lab_test --gtest_brief=1
 
 O2LAB=$root/$o2lab run_step 'command line tests' 600 TERM runner/tests/cli_test.sh
 O2LAB=$root/$o2lab run_step 'tests of the help' 120 TERM runner/tests/help_test.sh

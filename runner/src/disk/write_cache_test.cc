@@ -241,7 +241,11 @@ TEST_F(SharedCache, OutlivesANodeAndItsPath) {
 TEST_F(SharedCache, PathKilledDuringAWriteBlocksNoOther) {
   io(*two_, {"write -P 9 0 32M", "flush"});
   std::vector<std::string> many;
-  for (int i = 0; i < 4000; ++i) many.push_back(fmt::format("aio_write -q -P {} {}M 1M", i % 8 + 1, i % 32));
+  for (int i = 0; i < 4000; ++i) {
+    many.push_back(fmt::format("aio_write -q -P {} {}M 1M", i % 8 + 1, i % 32));
+    // This only waits for the requests. Without it, qemu-io fills all 4 GB of buffers before it sends any.
+    if (i % 32 == 31) many.emplace_back("aio_flush");
+  }
   for (int round = 0; round < 5; ++round) {
     Process behind = io_in_background(*one_, many);
     wait_for_writes(*one_, 40);
