@@ -9,7 +9,6 @@ here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 unset SERIES FIXES
-passed=0 failed=0 skipped=0
 
 # shellcheck source=testdata/fake_tree.sh
 . "$here/testdata/fake_tree.sh"
@@ -52,16 +51,21 @@ passed=0 failed=0 skipped=0
 # shellcheck source=test/package.sh
 . "$here/test/package.sh"
 
-for test in $(declare -F | awk -v only="${1:-}" '$3 ~ /^test_/ && $3 ~ only { print $3 }'); do
+# The script calls itself for each test, with the file to which the result is appended.
+if [[ ${1:-} == --one ]]; then
   checks_passed=0 checks_failed=0
-  "$test"
-  if ((checks_failed)); then
-    failed=$((failed + 1))
-  elif ((checks_passed)); then
-    passed=$((passed + 1))
-  else
-    skipped=$((skipped + 1))
-  fi
-done
+  "$2"
+  echo "$checks_passed $checks_failed" >>"$3"
+  exit 0
+fi
+
+mapfile -t tests < <(declare -F | awk -v only="${1:-}" '$3 ~ /^test_/ && $3 ~ only { print $3 }')
+: >"$scratch/results"
+# shellcheck disable=SC2016 # expanded by sh
+printf '%s\n' "${tests[@]}" | xargs -r -P "$(nproc)" -I{} sh -c '"$@" || echo "FAILED $3: ended with exit code $?"' sh \
+  "$here/test.sh" --one {} "$scratch/results"
+passed=$(grep -c '^[1-9][0-9]* 0$' "$scratch/results") || true
+skipped=$(grep -c '^0 0$' "$scratch/results") || true
+failed=$((${#tests[@]} - passed - skipped))
 printf '%d passed, %d failed, %d skipped\n' "$passed" "$failed" "$skipped"
 ((failed == 0))

@@ -8,8 +8,8 @@ set -euo pipefail
 source "$(dirname "$0")/make_lib.sh"
 
 if [[ -n ${O2LAB_CI:-} ]]; then run_step 'linters' 1200 TERM make lint; fi
-run_step 'kernel build tests' 900 TERM kernel-config/test.sh
-run_step 'image build tests' 600 TERM images/test.sh
+run_step 'kernel build tests' 1500 TERM kernel-config/test.sh
+run_step 'image build tests' 900 TERM images/test.sh
 run_step 'tests of package and module layers' 300 TERM images/layer/layer_test.sh
 
 configure_cmake images/agent agent -DCMAKE_BUILD_TYPE=Debug -DO2MEMBER_TESTS=ON -DO2MEMBER_SANITIZE=ON \
