@@ -79,13 +79,21 @@ void check_journals_replayed(AuditContext& context, AuditResult& result) {
       context.volumes_expected_clean.insert(volume);
 }
 
+/// Returns the deadline for reading what the case has written. A longer case leaves more to read.
+Deadline reading_deadline(const AuditContext& context, Duration minimum) {
+  const std::vector<Event> starts =
+      context.timeline([](const Event& event) { return event.is(event_type::kCaseStarted); });
+  const Duration case_time = starts.empty() ? Duration::zero() : Clock::now() - starts.front().at;
+  return context.deadline_in(std::max(minimum, case_time / 2));
+}
+
 void check_same_content(AuditContext& context, AuditResult& result) {
   audit_file_contents_agree(result, *context.cluster, *context.wait_hub, context.deadline_in(60s),
-                            context.deadline_in(120s).left());
+                            reading_deadline(context, 120s).left());
 }
 
 void check_acknowledged_writes(AuditContext& context, AuditResult& result) {
-  audit_acknowledged_writes(result, *context.cluster, context.record.acked(), context.deadline_in(60s));
+  audit_acknowledged_writes(result, *context.cluster, context.record.acked(), reading_deadline(context, 60s));
 }
 
 void check_no_lock_resources(AuditContext& context, AuditResult& result) {
