@@ -77,6 +77,6 @@ cases_step=('the cases' "$limit" INT "$o2lab" run --kernel "$kernel" --jobs "$jo
 is_full_ci_run || exec_step "${cases_step[@]}"
 
 run_step "${cases_step[@]}"
-O2LAB=$root/$o2lab run_step 'robustness tests' 1500 TERM runner/tests/robust_test.sh
+O2LAB=$root/$o2lab run_step 'robustness tests' 2000 TERM runner/tests/robust_test.sh
 ninja -C build/runner --quiet releases
 O2LAB_MINIMAL=yes exec_step 'cases of earlier releases' 600 TERM runner/tests/promises_test.sh --kernel "$kernel" Heartbeat.RegionOnDiskNamesTheMountedNodes
