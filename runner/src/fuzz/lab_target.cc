@@ -200,7 +200,7 @@ FuzzCallResult LabFuzzTarget::call(const FuzzOperation& operation, std::vector<F
   const std::string text = kind == Op::mount   ? mount_arguments(volume_, lab_.topology())
                            : kind == Op::quota ? o2cb_script::device(kFuzzDisk)
                                                : "";
-  const FuzzCallResult result = executors_.run_one({operation, 0, text});
+  FuzzCallResult result = executors_.run_one({operation, 0, text});
   if (result.error != 0) findings.push_back(failed_call_finding(operation, result.error));
   if (result.error == 0 && kind == Op::mount) mounted_nodes_.insert(operation.node);
   if (kind == Op::umount) read_faults_.erase(operation.node);
