@@ -57,8 +57,8 @@ size_t count_connection_events(Lab& lab, size_t position, int node, const std::s
 }
 
 /// Waits until no node reports an idle timeout on its o2net connection to another node.
-void wait_no_idle_connection(Lab& lab, size_t position) {
-  lab.wait_until("all nodes to hear each other", 10s, [&] {
+void wait_no_idle_connection(Lab& lab, size_t position, Duration limit = 10s) {
+  lab.wait_until("all nodes to hear each other", limit, [&] {
     std::map<std::pair<int, std::string>, std::string> last;
     for (const Event& event : lab.events().since(
              position, [](const Event& e) { return e.is(event_type::kO2netConnectionChanged); })) {
@@ -161,23 +161,22 @@ void set_timeouts(Lab& lab, const Topology& timeouts) {
     }
 }
 
-/// Waits until nodes 1 and 2 have a pending quorum decision. If a connection stays idle after a decision, the
-/// kernel marks another decision as pending, but nothing triggers that decision (qs_pending in
+/// Waits until nodes 1 and 2 have made a quorum decision about their idle connection, and its delay has
+/// expired a second time. Without fix 0043, that leaves a decision pending (qs_pending in
 /// fs/ocfs2/cluster/quorum.c).
-void wait_for_pending_quorum_decision(Lab& lab, const Topology& timeouts, size_t since) {
+void wait_for_second_quorum_delay(Lab& lab, const Topology& timeouts, size_t since) {
   const std::string stay = "not fencing this node, heartbeating: 3, connected: 2, lowest: 1 ";
   const Duration decision = timeouts.quorum_decision_latest() + 2s;
   lab.wait_until("nodes 1 and 2 to decide", decision, [&] {
     const std::string so_far = logged_quorum_decisions(lab, since);
     return PredicateResult{so_far == "1: " + stay + "(reachable); 2: " + stay + "(unreachable); ", so_far};
   });
-  const bool traced = lab.node(1).run("test -d /sys/kernel/tracing/events/o2cb").ok();
   lab.wait_until("nodes 1 and 2 to report each other as idle again", timeouts.idle_timeout + 2s, [&] {
     const size_t one = count_idle_timeouts(lab, since, 1, 2), two = count_idle_timeouts(lab, since, 2, 1);
     return PredicateResult{one >= 2 && two >= 2, fmt::format("{} and {} times", one, two)};
   });
   const Duration delay = timeouts.still_up_delay() + timer_slack(timeouts.still_up_delay()) + 2s;
-  if (!traced) return lab.let_pass("until the next decision is due", delay);
+  if (!has_tracepoints(lab)) return lab.let_pass("until the next decision is due", delay);
   lab.wait_until("the next decision to be due", delay, [&] {
     const size_t one = count_connection_events(lab, since, 1, "still_up"),
                  two = count_connection_events(lab, since, 2, "still_up");
@@ -195,8 +194,17 @@ LAB_CASE(
   set_timeouts(lab, timeouts);
   lab.o2cb().start_heartbeat_everywhere(lab.nodes());
   const size_t before = lab.events().position();
-  const Undo cut = lab.cut({1}, {2});
-  wait_for_pending_quorum_decision(lab, timeouts, before);
+  const TimePoint cut_at = Clock::now();
+  Undo cut = lab.cut({1}, {2});
+  wait_for_second_quorum_delay(lab, timeouts, before);
+  // With the cut still in place, the death would rightly trigger a decision. TCP doubles its retransmission
+  // delay, so the recovery can take as long as the cut has lasted.
+  cut.now();
+  const Duration recovery = Clock::now() - cut_at + 10s;
+  if (has_tracepoints(lab))
+    wait_no_idle_connection(lab, before, recovery);
+  else
+    lab.let_pass("until the connection has recovered", recovery);
   const size_t due = lab.events().position();
   lab.kill(lab.node(3));
   lab.o2cb().wait_live(lab.nodes({1, 2}), {1, 2}, Deadline::in(timeouts.dead_latest() + 10s));
