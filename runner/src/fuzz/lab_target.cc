@@ -347,14 +347,8 @@ void LabFuzzTarget::fail_case_for_late_reports() {
   for (; seen_reports_ < reports.size(); ++seen_reports_) {
     const std::span so_far(reports.data(), seen_reports_ + 1);
     if (!first_kernel_finding(so_far, seen_reports_, reports_before_failed_reads_)) continue;
-    // With any other kind of finding, the failure could be blamed on slow nodes, and the case be retried.
     const CaseKernelReport& report = so_far.back();
-    Finding finding{fmt::format("node {}: {}", report.node, report.title)};
-    finding.kind = FindingKind::kernel_report;
-    finding.nodes = {report.node};
-    finding.at = report.at;
-    finding.seen = report.title;
-    lab_.record().fail(FailureClass::kernel, std::move(finding));
+    lab_.record().fail_for_kernel_report(report.node, report.at, report.title);
     is_usable_ = false;
   }
 }

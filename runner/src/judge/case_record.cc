@@ -165,13 +165,17 @@ bool CaseRecord::report(int node, const KernelReport& report) {
     if (!kernel_report_abort_error_)
       kernel_report_abort_error_ = Error(ErrorKind::kernel, fmt::format("node {}: {}", node, report.title));
   }
-  Finding finding{fmt::format("node {}: {}", node, report.title)};
+  fail_for_kernel_report(node, report.at, report.title);
+  return true;
+}
+
+void CaseRecord::fail_for_kernel_report(int node, TimePoint at, const std::string& title) {
+  Finding finding{fmt::format("node {}: {}", node, title)};
   finding.kind = FindingKind::kernel_report;
   finding.nodes = {node};
-  finding.at = report.at;
-  finding.seen = report.title;
+  finding.at = at;
+  finding.seen = title;
   fail(FailureClass::kernel, std::move(finding));
-  return true;
 }
 
 std::vector<Finding> CaseRecord::lost_lines() const {

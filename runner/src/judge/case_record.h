@@ -35,6 +35,9 @@ class CaseRecord {
   void fail(FailureClass failure, Finding finding);
   /// Records a failure of the case from a plain message and an optional source location.
   void fail(FailureClass failure, std::string text, const char* file = "", int line = 0);
+  /// Fails the case for a kernel report. Unlike another failure, a report that shows a kernel bug is never
+  /// blamed on slow nodes and retried.
+  void fail_for_kernel_report(int node, TimePoint at, const std::string& title);
   /// Records a warning, which appears in CaseResult::warnings and does not change the verdict.
   void warn(Finding warning);
   void interval(Interval interval);
