@@ -52,9 +52,8 @@ std::vector<NightlyKernelReport> group_kernel_reports(
     const std::vector<StoredCase>& tonight, const std::vector<FirstSeenKernelReport>& known_reports) {
   std::vector<NightlyKernelReport> out;
   for (const StoredCase& one : tonight) {
-    // If a case of the fuzzer passes, its reports are known bugs, or follow a known bug or its own disk
-    // faults.
-    if (one.name.starts_with("Fuzz.") && one.verdict == "pass") continue;
+    // A report fails its case unless the case has provoked it, or it belongs to a known bug.
+    if (one.verdict == "pass" || !one.expected_failure_reason.empty()) continue;
     for (const StoredKernelReport& report : one.kernel_reports) {
       auto known = std::find_if(out.begin(), out.end(), [&](const NightlyKernelReport& r) {
         return is_same_report(r.fingerprint, report.fingerprint);

@@ -184,15 +184,18 @@ TEST(NightlyReport, CountsRepeatedReportsOnce) {
   EXPECT_EQ(nightly.kernel_reports[1].first_seen_run_id, "run-old");
 }
 
-TEST(NightlyReport, ReportsThatTheFuzzerHasRecognisedAreNotNew) {
-  const auto reports_after = [](const std::string& name, char verdict) {
+TEST(NightlyReport, LeavesOutReportsOfPassedCasesAndExpectedFailures) {
+  const auto reports_after = [](char verdict, const std::string& expected_failure_reason) {
     NightlyHistory history;
-    history.add_result(name, 0, verdict).kernel_reports = {{1, "warning", {"WARNING in o2x", {}}}};
+    StoredCase& result = history.add_result("A.B", 0, verdict);
+    result.kernel_reports = {{1, "warning", {"WARNING in o2x", {}}}};
+    result.expected_failure_reason = expected_failure_reason;
     return history.build_report().kernel_reports;
   };
-  EXPECT_THAT(reports_after("Fuzz.NewProgramsMatchTheModel", 'p'), IsEmpty());
-  EXPECT_THAT(reports_after("Fuzz.NewProgramsMatchTheModel", 'F'), SizeIs(1));
-  EXPECT_THAT(reports_after("A.B", 'p'), SizeIs(1));
+  EXPECT_THAT(reports_after('p', ""), IsEmpty());
+  EXPECT_THAT(reports_after('F', "a known bug"), IsEmpty());
+  EXPECT_THAT(reports_after('F', ""), SizeIs(1));
+  EXPECT_THAT(reports_after('E', ""), SizeIs(1));
 }
 
 TEST(NightlyReport, EveryFailureOfNewFuzzerProgramsIsNew) {
