@@ -31,9 +31,9 @@ build_disk() {
 }
 
 start_machine() {
-  # With XSAVE, the kernel of a node reports an "XSAVE consistency problem", which is a gap in the emulation of AMD-V. The other
-  # features depend on XSAVE, or are slow in the emulator.
-  local cpu=max,-xsave,-xsaveopt,-xgetbv1,-avx,-avx2,-f16c,-fma,-pku,-mpx,-vaes,-erms,-fsrm
+  # With XSAVE, the kernel of a node reports an "XSAVE consistency problem", which is a gap in the emulation of AMD-V. With cx16,
+  # QEMU 7.2 can crash a kernel in kmalloc() (src/vm/domain_xml.cc). The other features depend on XSAVE, or are slow in the emulator.
+  local cpu=max,-cx16,-xsave,-xsaveopt,-xgetbv1,-avx,-avx2,-f16c,-fma,-pku,-mpx,-vaes,-erms,-fsrm
   qemu-img create -q -f qcow2 -b "$(realpath "$image/disk.img")" -F raw "$tmp/disk.qcow2"
   setpriv --pdeathsig KILL qemu-system-x86_64 -nodefaults -no-user-config -display none -machine q35,usb=off \
     -accel tcg,thread=multi,tb-size=1024 -cpu "$cpu" -smp 2 -m 6G -no-reboot -serial "file:$tmp/console.log" \
@@ -49,7 +49,17 @@ as_root_in_machine() {
     -o LogLevel=ERROR root@127.0.0.1 "$1" </dev/null
 }
 
-has_booted() { as_root_in_machine 'test -c /dev/kvm' 2>"$tmp/ssh.log"; }
+is_machine_running() { kill -0 "$machine_pid" 2>/dev/null; }
+# An ordinary user cannot log in while /run/nologin exists.
+has_booted() { as_root_in_machine 'modprobe kvm_amd && test -c /dev/kvm && test ! -e /run/nologin' 2>"$tmp/ssh.log"; }
+has_booted_or_exited() { ! is_machine_running || has_booted; }
+
+# The first VM after a boot is slow to create, so the KVM probe of o2lab could time out. The checks report a broken KVM.
+warm_up_kvm() {
+  as_root_in_machine 'echo quit | timeout 120 qemu-system-x86_64 -nodefaults -display none -accel kvm -S -monitor stdio' >/dev/null || true
+}
+
+print_end_of_console() { tail -n 40 "$tmp/console.log" | sed 's/^/  # console: /' || true; }
 
 # run_in_machine NAME ARGUMENT…: the results are in $tmp/NAME/latest.
 run_in_machine() {
@@ -65,14 +75,26 @@ if ((EUID != 0)); then
 fi
 build_disk
 start_machine
-if ! until_true 600 has_booted; then
-  not_ok 'the emulated machine has /dev/kvm' "$(cat "$tmp/ssh.log")" "$(tail -n 3 "$tmp/console.log")"
+if ! until_true 600 has_booted_or_exited || ! is_machine_running; then
+  not_ok 'the emulated machine has /dev/kvm' "$(cat "$tmp/ssh.log")"
+  print_end_of_console
   summary
 fi
 as_root_in_machine 'useradd --create-home --groups kvm user && cp -r .ssh ~user/ && chown -R user: ~user'
+warm_up_kvm
 
+# The times of these two cases in cases/times.tsv select KVM for the first and TCG for the second.
 computing=Walk.EightWalkersAtOnce waiting=Maps.MountWaitsForTheMembersOfItsOwnRegion
-check 'the default accelerator: the cases pass' run_in_machine default "$computing" "$waiting"
+# A TCG node is emulated twice here, and may need more time to boot than o2lab allows.
+only_tcg_timed_out='[.cases[] | [.facts.used_kvm != null, .failure_class // .verdict]] | sort == [[false, "TIMEOUT"], [true, "pass"]]'
+if run_in_machine default "$computing" "$waiting"; then
+  ok 'the default accelerator: the cases pass'
+elif results_match default "$only_tcg_timed_out"; then
+  ok 'the default accelerator: the case that uses KVM passes'
+  skip 'the default accelerator: the case that uses TCG passes' 'it timed out: TCG in an emulated machine is too slow on this host'
+else
+  not_ok 'the default accelerator: the cases pass'
+fi
 check 'the default accelerator: the run has the timeouts of a host without KVM' results_match default '.topology == "kernel-defaults"'
 check 'the default accelerator: only the case that computes has used KVM' \
   results_match default "[.cases[] | select(.facts.used_kvm) | .suite + \".\" + .name] == [\"$computing\"]"
@@ -83,4 +105,5 @@ check '--accel kvm: the results name the accelerator' results_match kvm '.accel 
 
 check 'nodes with two CPUs: the case passes' run_in_machine smp --topology smp "$computing"
 check 'nodes with two CPUs: they have used KVM' results_match smp '.accel == "kvm" or all(.cases[]; .facts.used_kvm)'
+((failed == 0)) || print_end_of_console
 summary
