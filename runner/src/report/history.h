@@ -54,7 +54,7 @@ class RunHistory {
   /// All runs, oldest first.
   std::vector<StoredRun> stored_runs();
   /// Returns each distinct kernel report from the runs that began before the wall time `before_ns`, together
-  /// with the first run in which the report occurred. Passed cases and expected failures do not count.
+  /// with the first run in which the report occurred.
   std::vector<FirstSeenKernelReport> kernel_reports_before(int64_t before_ns);
 
  private:

@@ -192,8 +192,7 @@ std::vector<FirstSeenKernelReport> RunHistory::kernel_reports_before(int64_t bef
   // started_ns, which is the first run with the report.
   Statement found = db_.prepare(R"sql(SELECT p.title, p.frames, r.id, r.started, min(r.started_ns)
       FROM reports p JOIN cases c ON p.case_id = c.id JOIN runs r ON c.run = r.id
-      WHERE r.started_ns < ? AND c.verdict != 'pass' AND ifnull(c.expected, '') = ''
-      GROUP BY p.title, p.frames ORDER BY min(r.started_ns))sql");
+      WHERE r.started_ns < ? GROUP BY p.title, p.frames ORDER BY min(r.started_ns))sql");
   found.bind(before_ns);
   while (found.step())
     out.push_back({{found.text(0), split_lines(found.text(1))}, found.text(2), found.text(3)});

@@ -6,7 +6,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <limits>
 #include <thread>
 
 #include "base/error.h"
@@ -56,19 +55,6 @@ TEST_F(HistoryTest, DurationsUseHostTime) {
   one.cases[2].host_time = 9s;
   add(history, one);
   EXPECT_EQ(history.median_case_durations("lab", "three-node").at(one.cases[2].full_name()), 9s);
-}
-
-TEST_F(HistoryTest, ProvokedAndExpectedReportsAreNotKnownReports) {
-  RunHistory history(file_);
-  RunResult passed = run(1), expected = run(2);
-  passed.cases[2].verdict = Verdict::pass;
-  expected.cases[2].expected = "a known bug";
-  add(history, passed);
-  add(history, expected);
-  add(history, run(3));
-  const auto known = history.kernel_reports_before(std::numeric_limits<int64_t>::max());
-  ASSERT_THAT(known, SizeIs(1));
-  EXPECT_EQ(known[0].run_id, run(3).id);
 }
 
 TEST_F(HistoryTest, StoresARunOnce) {

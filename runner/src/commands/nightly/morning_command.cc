@@ -154,7 +154,8 @@ to those that still exist. For runs made with `o2lab run --results DIR`, use `o2
                  appears only in the header of the HTML report
   costs more     a case Cost.* needs over 20 % more disk writes, flushes or cluster messages per operation
   kernel report  reports with the same title and top stack frames count as one, across cases, nodes and runs.
-                 Reports in passed cases, such as a provoked panic, and in expected failures are left out
+                 Left out are the reports that a passed case provoked or tolerated, and those of the first
+                 expected failure of a case
   other          fixed, still failing, failing as expected, did not run: listed, but do not cause exit code 1
 
 If nothing has changed, at most 2 in 100 reports still show a changed duration or failure rate.

@@ -46,14 +46,24 @@ void add_missing_cases(NightlyReport& report, const std::vector<StoredCase>& ton
   for (auto& [key, one] : not_run) report.missing_configurations.push_back(std::move(one));
 }
 
+/// Returns true if the kernel reports of `result` cannot be news. A case passes only if it has provoked or
+/// tolerates its reports. The first expected failure of a case shows what its known bug looks like; later
+/// ones are compared, because expected.toml matches only the title of a report and not its stack.
+bool has_only_foreseen_reports(const StoredCase& result, const std::vector<StoredCase>& earlier) {
+  if (result.verdict == "pass") return true;
+  return !result.expected_failure_reason.empty() && std::ranges::none_of(earlier, [&](const StoredCase& one) {
+    return one.name == result.name && !one.expected_failure_reason.empty();
+  });
+}
+
 }  // namespace
 
 std::vector<NightlyKernelReport> group_kernel_reports(
-    const std::vector<StoredCase>& tonight, const std::vector<FirstSeenKernelReport>& known_reports) {
+    const std::vector<StoredCase>& tonight, const std::vector<StoredCase>& earlier,
+    const std::vector<FirstSeenKernelReport>& known_reports) {
   std::vector<NightlyKernelReport> out;
   for (const StoredCase& one : tonight) {
-    // A report fails its case unless the case has provoked it, or it belongs to a known bug.
-    if (one.verdict == "pass" || !one.expected_failure_reason.empty()) continue;
+    if (has_only_foreseen_reports(one, earlier)) continue;
     for (const StoredKernelReport& report : one.kernel_reports) {
       auto known = std::find_if(out.begin(), out.end(), [&](const NightlyKernelReport& r) {
         return is_same_report(r.fingerprint, report.fingerprint);
@@ -125,7 +135,7 @@ NightlyReport build_nightly_report(std::vector<StoredRun> night, const std::vect
   out.cases = classify_cases(tonight, earlier);
   out.duration_changes = find_duration_changes(tonight, earlier);
   out.grown_costs = find_grown_costs(tonight, earlier, accepted_costs);
-  out.kernel_reports = group_kernel_reports(tonight, known_reports);
+  out.kernel_reports = group_kernel_reports(tonight, earlier, known_reports);
   add_missing_cases(out, tonight, earlier);
   return out;
 }

@@ -153,6 +153,7 @@ std::vector<GrownCost> find_grown_costs(const std::vector<StoredCase>& tonight,
                                         const std::vector<StoredCase>& earlier,
                                         const AcceptedCosts& accepted);
 std::vector<NightlyKernelReport> group_kernel_reports(
-    const std::vector<StoredCase>& tonight, const std::vector<FirstSeenKernelReport>& known_reports);
+    const std::vector<StoredCase>& tonight, const std::vector<StoredCase>& earlier,
+    const std::vector<FirstSeenKernelReport>& known_reports);
 
 }  // namespace o2lab

@@ -184,7 +184,17 @@ TEST(NightlyReport, CountsRepeatedReportsOnce) {
   EXPECT_EQ(nightly.kernel_reports[1].first_seen_run_id, "run-old");
 }
 
-TEST(NightlyReport, LeavesOutReportsOfPassedCasesAndExpectedFailures) {
+TEST(NightlyReport, AnotherReportInALaterExpectedFailureIsNew) {
+  NightlyHistory history;
+  history.add_result("A.B", 0, 'F').expected_failure_reason = "a known bug";
+  StoredCase& tonight = history.add_result("A.B", 1, 'F');
+  tonight.expected_failure_reason = "a known bug";
+  tonight.kernel_reports = {{1, "warning", {"WARNING in o2x", {}}}};
+  EXPECT_TRUE(history.build_report().has_anything_new());
+  EXPECT_FALSE(history.build_report({{{"WARNING in o2x", {}}, "run00", "2026-11-01T"}}).has_anything_new());
+}
+
+TEST(NightlyReport, LeavesOutReportsOfPassedCasesAndFirstExpectedFailures) {
   const auto reports_after = [](char verdict, const std::string& expected_failure_reason) {
     NightlyHistory history;
     StoredCase& result = history.add_result("A.B", 0, verdict);
