@@ -22,5 +22,6 @@ node2 'flock 9 9</mnt/last >/dev/null 2>&1 </dev/null &'
 wait_until 20 node2 'grep "node: *1$" /sys/kernel/debug/o2net/send_tracking'
 fault kill node2
 node1 'rm /sys/kernel/config/cluster/lab/heartbeat/*/node2 && touch /run/unlinked' &
-wait_until 10 node1 test -e /run/unlinked
+# The removal wakes 60 tasks that each log errors, which takes long on a busy host.
+wait_until 40 node1 test -e /run/unlinked
 wait
