@@ -22,7 +22,12 @@ LAB_CASE(
   lab.kill(lab.node(3));
   for (const auto& reader : readers) reader->write("\n");
   for (const auto& reader : readers) reader->wait(Deadline::in(recovery_latest(lab))).check();
-  for (Node* node : lab.survivors()) node->sh("echo >>/mnt/file");
+  for (Node* node : lab.survivors()) {
+    const auto write = node->run("echo >>/mnt/file");
+    // The warning that identifies this bug can arrive after the error. A kernel report ends the case at once.
+    if (!write.ok()) lab.let_pass("for a kernel report about the failed write", 10s);
+    write.check();
+  }
 }
 
 }  // namespace
