@@ -4,6 +4,7 @@
 
 #include "disk/disk_log.h"
 #include "disk_case.h"
+#include "disk_held.h"
 
 namespace o2lab {
 namespace disk_cases {
@@ -50,6 +51,23 @@ LAB_CASE(
           .since(before, [](const Event& event) { return event.is(event_type::kDiskRequestQueueFull); })
           .empty());
   lab.check_appended(lab.node(1), *writer);
+}
+
+// This case tests the lab's workaround for a bug in QEMU; see runner/nbdkit/nudger.h.
+LAB_CASE(Disk, ReadsCompleteWhileWritesHang, OnStack("o2cb"), Nodes(2), Nightly(),
+         Guards("a fault that holds only data writes does not stall parallel reads")) {
+  Node& node = lab.node(2);
+  node.sh("cd /mnt; for f in read 1 2 3; do dd if=/dev/zero of=$f bs=1M count=1 status=none; done; sync");
+  const TimePoint since = Clock::now();
+  Undo held = lab.fault_disk(node, disk_hang().writes().but_heartbeat());
+  const auto writers = node.start(
+      "seq 3 | xargs -P 3 -I {} dd if=/dev/zero of=/mnt/{} bs=4k count=1 oflag=direct conv=notrunc");
+  wait_held_write(lab, node, lab.heartbeat_region(), since, 30s);
+  lab.step("read with four processes");
+  node.sh("seq 4 | xargs -P 4 -I {} dd if=/mnt/read of=/dev/null bs=4k iflag=direct,noatime", 40s);
+  EXPECT_TRUE(writers->running()) << "the writes were not held";
+  held.now();
+  writers->wait(Deadline::in(30s)).check();
 }
 
 LAB_CASE(Disk, HeartbeatWritesFail, OnStack("o2cb"), Nightly(),

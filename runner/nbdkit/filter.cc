@@ -7,6 +7,8 @@
 //   o2lab-clock=FILE       optional: use the lab clock (src/base/lab_clock.h) instead of the host's clock
 //   o2lab-clock-stop=FILE  optional: stop the clock whenever the runner stops it (src/base/clock_stop.h)
 //   o2lab-sector=BYTES     optional: the node's sector size; writes of one sector are logged with their data
+//   o2lab-monitor=SOCKET   optional: accept a QMP monitor from QEMU; see nudger.h
+//   o2lab-device=ID        with o2lab-monitor: a QEMU device that uses this server; may be repeated
 //   o2lab-control=SOCKET   accept one command per line, and reply with one line once it is in effect:
 //     set NUMBER RULE      add a rule, in the syntax of src/disk/disk_rule.h
 //     clear NUMBER|all     remove rules and release the requests that they hold
@@ -30,6 +32,7 @@
 #include <mutex>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "base/clock_stop.h"
 #include "base/error.h"
@@ -38,6 +41,7 @@
 #include "control.h"
 #include "disk/write_cache.h"
 #include "gate.h"
+#include "nudger.h"
 #include "request_log.h"
 
 namespace o2lab {
@@ -45,11 +49,14 @@ namespace {
 
 std::string log_file;
 std::string control_socket;
+std::string monitor_socket;
+std::vector<std::string> qemu_devices;
 std::string cached_disk;
 RequestLog::Limits log_limits;
 std::optional<WriteCache> write_cache;
 std::optional<RequestLog> request_log;
 std::optional<RequestGate> gate;
+std::optional<ReplyNudger> nudger;
 std::optional<ControlServer> control;
 std::atomic<uint64_t> connections;
 
@@ -95,6 +102,11 @@ StaleReadCaches stale_caches;
 
 void log_note(const std::string& text) {
   if (request_log) request_log->log_note(text);
+}
+
+/// Call this before a request is answered.
+void nudge_if_requests_are_held() {
+  if (nudger && gate->hold_stats().held > 0) nudger->request_nudge();
 }
 
 struct Connection {
@@ -158,7 +170,9 @@ int on_config(nbdkit_next_config* next, nbdkit_backend* data, const char* key, c
   const std::string_view name = key;
   if (!name.starts_with("o2lab-")) return next(data, key, value);
   if (name == "o2lab-sector") return nbdkit_parse_uint32_t(key, value, &log_limits.sector);
+  if (name == "o2lab-device") return run_catching_exceptions([&] { qemu_devices.emplace_back(value); });
   std::string* const to = name == "o2lab-log"       ? &log_file
+                          : name == "o2lab-monitor" ? &monitor_socket
                           : name == "o2lab-control" ? &control_socket
                           : name == "o2lab-cache"   ? &cached_disk
                                                     : nullptr;
@@ -182,7 +196,9 @@ int on_get_ready(int) {
   return run_catching_exceptions([] {
     if (!log_file.empty()) request_log.emplace(log_file, log_limits);
     if (!cached_disk.empty()) write_cache.emplace(cached_disk);
-    gate.emplace();
+    gate.emplace([] {
+      if (nudger) nudger->request_nudge();
+    });
   });
 }
 
@@ -191,12 +207,14 @@ int on_get_ready(int) {
 int on_after_fork(nbdkit_backend*) {
   return run_catching_exceptions([] {
     log_note("ready");
+    if (!monitor_socket.empty()) nudger.emplace(monitor_socket, qemu_devices, *gate);
     control.emplace(control_socket, handle_command);
   });
 }
 
 void on_cleanup(nbdkit_backend*) {
   control.reset();
+  nudger.reset();
 }
 
 void* on_open(nbdkit_next_open* next, nbdkit_context* context, int readonly, const char* name, int) {
@@ -249,6 +267,7 @@ int handle_request(void* handle, const NbdRequest& request, int* err, const Call
     // Log the completion while the request still counts as in flight. RequestGate::set_rule() waits for such
     // requests, so the log is complete when RequestGate::set_rule() returns.
     if (request_log) request_log->log_completion(connection.number, id, result == 0 ? 0 : *err);
+    nudge_if_requests_are_held();
     return result;
   } catch (const std::exception& error) {
     nbdkit_error("o2lab: %s", error.what());
@@ -259,6 +278,7 @@ int handle_request(void* handle, const NbdRequest& request, int* err, const Call
 
 int on_pread(nbdkit_next* next, void* handle, void* buffer, uint32_t count, uint64_t offset, uint32_t flags,
              int* err) {
+  if (ReplyNudger::is_nudge(count)) return next->pread(next, buffer, count, offset, flags, err);
   return handle_request(handle,
                         {"read", false, offset, count, flags, {}, {static_cast<std::byte*>(buffer), count}},
                         err, [&] { return next->pread(next, buffer, count, offset, flags, err); });
@@ -302,6 +322,7 @@ int on_flush(nbdkit_next* next, void* handle, uint32_t flags, int* err) noexcept
   if (request_log)
     run_catching_exceptions(
         [&] { request_log->log_completion(connection.number, id, result == 0 ? 0 : *err); });
+  nudge_if_requests_are_held();
   return result;
 }
 
@@ -315,6 +336,8 @@ o2lab-cache=<DISK>      Simulate a write cache for the image DISK.
 o2lab-clock=<FILE>      Use the lab clock in FILE.
 o2lab-clock-stop=<FILE> Stop the clock while FILE says so.
 o2lab-sector=<BYTES>    Log the data of writes of one sector of this size.
+o2lab-monitor=<SOCKET>  Accept a QMP monitor from QEMU on SOCKET.
+o2lab-device=<ID>       Name a QEMU device that uses this server.
 o2lab-control=<SOCKET>  Accept fault commands on SOCKET (required).)";
   out.config = on_config;
   out.config_complete = on_config_complete;

@@ -17,6 +17,7 @@ RequestGate::RequestPermit RequestGate::admit_request(int path, bool write, uint
     if (decision.kind == Kind::fail) return {};
     if (decision.kind == Kind::go) return {this, in_flight_.insert(in_flight_.end(), std::move(request))};
     hold_stats_.max_held = std::max(hold_stats_.max_held, ++hold_stats_.held);
+    on_hold_();
     const uint64_t generation = wake_count_;
     if (decision.kind == Kind::hang)
       rules_changed_.wait(lock);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <condition_variable>
+#include <functional>
 #include <list>
 #include <mutex>
 #include <optional>
@@ -15,6 +16,9 @@ namespace o2lab {
 class RequestGate {
  public:
   class RequestPermit;
+
+  /// `on_hold` is called each time that a request is blocked. It must not call the gate.
+  explicit RequestGate(std::function<void()> on_hold) : on_hold_(std::move(on_hold)) {}
 
   /// Blocks until the request may proceed or must fail. An admitted request counts as in flight while the
   /// returned RequestPermit exists.
@@ -38,6 +42,7 @@ class RequestGate {
   /// that is set afterwards then cannot catch a request that was just released.
   void wake_blocked_requests(std::unique_lock<std::mutex>& lock);
 
+  const std::function<void()> on_hold_;
   std::mutex mutex_;
   std::condition_variable rules_changed_;  ///< notified when the rules change
   /// notified when a request completes, or when all blocked requests have been evaluated again

@@ -122,6 +122,9 @@ std::unique_ptr<DiskPath> Cluster::make_disk_path(int node, int volume) {
   options.sockets = plan_.runtime_dir;
   options.clock_file = plan_.clock.file;
   options.sector_bytes = storage_of(plan_.topology).sector_bytes;
+  const int paths = storage_of(plan_.topology).paths;
+  for (int unit = volume * paths; unit < (volume + 1) * paths; ++unit)
+    options.units.push_back(static_cast<size_t>(unit));
   if (plan_.record) options.log_file = plan_.log_dir / disk_log_name(node, volume);
   options.messages = plan_.runtime_dir / fmt::format("nbdkit-node{}-{}.err", node, volume);
   auto path = std::make_unique<NbdkitDiskPath>(options, services_.events);

@@ -15,6 +15,7 @@
 #include "base/clock_stop.h"
 #include "base/error.h"
 #include "base/installed.h"
+#include "base/nbd_disk.h"
 #include "base/strings.h"
 #include "base/valid_text.h"
 #include "base/wait.h"
@@ -31,6 +32,8 @@ constexpr Duration kSigtermGracePeriod = 1s;
 // that many are blocked, QEMU sends no others. nbdkit gets one thread per request and four spare threads.
 constexpr size_t kMaxQemuRequestsInFlight = 16;
 constexpr size_t kNbdkitThreadCount = kMaxQemuRequestsInFlight + 4;
+// A stalled nudge (nbdkit/nudger.h) can occupy one place in QEMU's queue.
+constexpr size_t kHeldRequestsThatFillQueue = kMaxQemuRequestsInFlight - 1;
 
 nlohmann::json fault_event_fields(const DiskRule& rule, const std::string& range_name, int rule_number) {
   nlohmann::json out{{"fault", name_of(rule.action)},
@@ -148,9 +151,11 @@ std::vector<std::string> NbdkitDiskPath::nbdkit_command_line() const {
                                "file",
                                options_.file.native(),
                                "o2lab-control=" + control_socket().native(),
+                               "o2lab-monitor=" + monitor_socket_of(socket()).native(),
                                "o2lab-cache=" + options_.file.native(),
                                "o2lab-sector=" + std::to_string(options_.sector_bytes),
                                "fuamode=discard"};
+  for (const size_t unit : options_.units) out.push_back("o2lab-device=" + scsi_device_id(unit));
   if (!options_.log_file.empty()) out.push_back("o2lab-log=" + options_.log_file.native());
   if (!options_.clock_file.empty()) out.push_back("o2lab-clock=" + options_.clock_file.native());
   if (const fs::path file = clock_stop_file(); !file.empty())
@@ -159,7 +164,8 @@ std::vector<std::string> NbdkitDiskPath::nbdkit_command_line() const {
 }
 
 void NbdkitDiskPath::remove_files() const {
-  for (const fs::path& file : {socket(), control_socket()}) ::unlink(file.c_str());
+  for (const fs::path& file : {socket(), control_socket(), monitor_socket_of(socket())})
+    ::unlink(file.c_str());
 }
 
 void NbdkitDiskPath::connect_control() {
@@ -318,7 +324,7 @@ void NbdkitDiskPath::log_if_queue_full(const DiskRule& rule) {
   const size_t at = state.find("most=");
   const auto max_held = at == std::string::npos ? 0 : std::strtoul(state.c_str() + at + 5, nullptr, 10);
   const bool for_all = rule.length == 0 && rule.reads && rule.writes;
-  if (!for_all && max_held >= kMaxQemuRequestsInFlight)
+  if (!for_all && max_held >= kHeldRequestsThatFillQueue)
     log_disk_event(event_type::kDiskRequestQueueFull, {{"held", max_held}});
 }
 

@@ -66,6 +66,7 @@ class NbdkitDiskPath final : public DiskPath {
     fs::path messages;
     fs::path clock_file{};        ///< file of the lab clock (base/lab_clock.h); empty: the host's clock
     uint32_t sector_bytes = 512;  ///< the sector size that the node sees
+    std::vector<size_t> units{};  ///< the indexes in NodeSpec::disks of the devices that use this path
   };
 
   /// Starts nbdkit and returns when QEMU can connect. `log` may be null, and must outlive this object. Throws

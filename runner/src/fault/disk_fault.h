@@ -35,7 +35,7 @@ struct DiskFault {
     return out;
   }
   /// Exempts the heartbeat region from the fault. QEMU has at most 16 requests in flight, so the heartbeat
-  /// stalls too once 16 requests are held (event disk_path_full).
+  /// can stall too once 15 requests are held (event disk_path_full).
   DiskFault but_heartbeat() const {
     DiskFault out = *this;
     out.range = Range::but_heartbeat;

@@ -2,6 +2,7 @@
 #include "vm/disk_resize.h"
 
 #include "base/error.h"
+#include "base/nbd_disk.h"
 
 namespace o2lab {
 
@@ -10,7 +11,7 @@ namespace {
 /// Returns the name of the block node that the SCSI unit is attached to. For a growable disk, that is a node
 /// of the driver "raw" above the NBD client.
 std::string block_node_of_unit(const QmpMonitor& monitor, size_t unit) {
-  const std::string alias = fmt::format("scsi0-0-0-{}", unit);
+  const std::string alias = scsi_device_id(unit);
   for (const nlohmann::json& device : monitor.execute("query-block"))
     if (device.value("qdev", "") == alias) return device.at("inserted").at("node-name");
   fail(ErrorKind::infra, "{}: QEMU has no disk {}", monitor.who(), alias);

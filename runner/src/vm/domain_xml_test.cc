@@ -159,6 +159,16 @@ TEST_F(DomainXml, OnlyUnusualDisksHaveAPathASectorSizeOrASlice) {
   EXPECT_EQ(at("//disk[target/@dev='sda']/source/slices/slice/@size"), "1048576");
 }
 
+TEST_F(DomainXml, EachNbdServerGetsOneMonitor) {
+  NodeSpec spec = full_node();
+  spec.disks = {{Disk::Kind::nbd, "/r/a,b.nbd", "path1"},
+                {Disk::Kind::nbd, "/r/a,b.nbd", "path2"},
+                {Disk::Kind::raw_file, "/r/suite.img", "suite"}};
+  render(spec);
+  EXPECT_EQ(count("//qemu:arg[@value='-mon']"), 1U);
+  EXPECT_EQ(count("//qemu:arg[@value='socket,id=o2lab-disk1,path=/r/a,,b.qmp']"), 1U);
+}
+
 TEST_F(DomainXml, NothingListensBeyondLoopback) {
   render(full_node());
   EXPECT_EQ(count("//interface"), 0U);
