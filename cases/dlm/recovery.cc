@@ -183,9 +183,10 @@ LAB_CASE(
     return lab.node(1).run(fmt::format("grep '^F.*MIG.*mas=  1' {}/mle_state", state));
   };
 
-  // The delay makes the migration last long enough to be observed, and stays below the idle timeout.
-  const Undo slow = lab.degrade(
-      {1}, {2, 3}, {.delay = lab.topology().idle_timeout / 4, .match = LinkPolicy::Match::tcp_port});
+  // The delay makes the migration last long enough to be observed, and stays below the idle timeout. It also
+  // applies to each lock that the unmount drops before the migration, so it must not grow with that timeout.
+  const Duration delay = std::min<Duration>(1s, lab.topology().idle_timeout / 4);
+  const Undo slow = lab.degrade({1}, {2, 3}, {.delay = delay, .match = LinkPolicy::Match::tcp_port});
   const auto leaving = lab.node(1).start("umount -i /mnt");
   lab.wait_until("node 1 to migrate the lock", 180s, [&] {
     const CommandResult seen = migrating();
