@@ -4,7 +4,7 @@
 # Fs: gfs2
 # Selection: nightly
 node2 'echo one >/mnt/f; mkfifo /run/go
-  (exec 3<>/mnt/f; touch /run/open; read -r </run/go; echo two >&3; touch /run/done) >/dev/null 2>&1 </dev/null &'
+  (exec 3<>/mnt/f; touch /run/open; read -r line </run/go; echo two >&3; touch /run/done) >/dev/null 2>&1 </dev/null &'
 wait_until 10 node2 test -e /run/open
 node1 'touch -d 2001-06-01 /mnt/f'
 node2 'echo >/run/go'
