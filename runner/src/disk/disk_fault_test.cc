@@ -87,11 +87,11 @@ TEST_F(FaultyPath, LogsTheDataOfALargeSectorOnlyIfItIsAsShortAsAHeartbeat) {
 TEST_F(FaultyPath, RangeHangsWhileOtherRequestsComplete) {
   const int rule = path_->set({.offset = kMiB, .length = kMiB}, "range");
   std::vector<std::string> commands;
-  // One less than QEMU's limit of pending requests, so that it still sends others.
-  for (unsigned i = 0; i < 15; ++i) commands.push_back(fmt::format("aio_write -P 7 {} 512", kMiB + i * 512));
+  // One less than the number of held requests that can fill QEMU's queue.
+  for (unsigned i = 0; i < 14; ++i) commands.push_back(fmt::format("aio_write -P 7 {} 512", kMiB + i * 512));
   commands.insert(commands.end(), {"write -P 5 3M 512", "read -P 5 3M 512", "flush", "aio_flush"});
   Process behind = io_in_background(commands);
-  wait_for_writes(16);
+  wait_for_writes(15);
   // nbdkit logs from several threads, so the order may differ from that of the requests.
   const auto done = [&](bool inside) {
     const std::vector<DiskRequest> all = writes();
@@ -116,10 +116,10 @@ TEST_F(FaultyPath, RangeHangsWhileOtherRequestsComplete) {
 TEST_F(FaultyPath, ReportsWhenHeldRequestsFillQemusQueue) {
   const int rule = path_->set({.offset = kMiB, .length = kMiB}, "range");
   std::vector<std::string> commands;
-  for (unsigned i = 0; i < 15; ++i) commands.push_back(fmt::format("aio_write -P 7 {} 512", kMiB + i * 512));
+  for (unsigned i = 0; i < 16; ++i) commands.push_back(fmt::format("aio_write -P 7 {} 512", kMiB + i * 512));
   commands.insert(commands.end(), {"write -P 5 3M 512", "aio_flush"});
   Process behind = io_in_background(commands);
-  wait_for_writes(16);  // the last one is not held
+  wait_for_writes(16);
   path_->clear(rule);
   EXPECT_TRUE(behind.wait(Deadline::in(kIoTimeout)));
   EXPECT_THAT(events(), ElementsAre("disk_fault_on", "disk_path_full", "disk_fault_off"));
