@@ -31,6 +31,11 @@ bool follows_from_io_errors(std::string_view title);
 /// Linux 6.12 prints it whenever the DLM starts.
 bool is_dlm_srcu_false_positive(std::string_view text);
 
+/// Part of FORTIFY_SOURCE's false positive in dlm_add_requestqueue(), which allocates room for the whole
+/// message. Linux 6.1 warns once, when a long message arrives during a recovery. Linux 6.2 has the fix.
+inline constexpr std::string_view kDlmMemcpyFalsePositive =
+    R"(of single field "&e->request" at fs/dlm/requestqueue.c:)";
+
 /// Returns whether `body` is the last line of a multi-line kernel report of this kind.
 bool is_last_report_line(ReportKind kind, std::string_view body);
 /// Returns whether `body` ends the main part of a kernel report. Only trailing lines, for which

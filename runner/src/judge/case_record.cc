@@ -128,9 +128,11 @@ void CaseRecord::expect_io_errors(int node) {
 }
 
 bool CaseRecord::report(int node, const KernelReport& report) {
-  // This known lockdep false positive of fs/dlm is not recorded. Recording it would make a kernel taint from
-  // an unseen report look explained, and the result would show it in place of a later report.
-  if (is_dlm_srcu_false_positive(report.text)) return false;
+  // These known false positives of fs/dlm are not recorded. Recording one would make a kernel taint from an
+  // unseen report look explained, and the result would show it in place of a later report.
+  if (is_dlm_srcu_false_positive(report.text) ||
+      (report.title == "WARNING in dlm_add_requestqueue" && contains(report.text, kDlmMemcpyFalsePositive)))
+    return false;
   {
     const std::lock_guard lock(mutex_);
     if (is_fault(report.kind))

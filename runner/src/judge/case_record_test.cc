@@ -79,6 +79,21 @@ TEST(CaseRecord, DlmRcuWarningIsIgnoredOnlyUnderItsSrcuLock) {
   EXPECT_TRUE(record.report(1, walk));
 }
 
+TEST(CaseRecord, OnlyTheDlmMemcpyWarningOfLinux61IsIgnored) {
+  CaseRecord record;
+  KernelReport copy = report(ReportKind::warning, "WARNING in dlm_add_requestqueue");
+  copy.text =
+      "memcpy: detected field-spanning write (size 112) of single field \"&e->request\" at "
+      "fs/dlm/requestqueue.c:47 (size 88)\n";
+  EXPECT_FALSE(record.report(1, copy));
+  EXPECT_THAT(result_of(record).kernel_reports, SizeIs(0));
+  KernelReport other = copy;
+  other.title = "WARNING in dlm_receive_buffer";
+  EXPECT_TRUE(record.report(1, other));
+  copy.text = "WARNING: CPU: 0 PID: 24 at fs/dlm/requestqueue.c:40 dlm_add_requestqueue+0x20/0xf0 [dlm]\n";
+  EXPECT_TRUE(record.report(1, copy));
+}
+
 TEST(CaseRecord, DataLossOutranksAnInfrastructureError) {
   CaseRecord record;
   record.fail(FailureClass::infra, "a link could not be restored");

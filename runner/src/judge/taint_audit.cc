@@ -4,7 +4,9 @@
 // they reveal such a report.
 #include <algorithm>
 
+#include "base/shell_words.h"
 #include "base/strings.h"
+#include "console/report_rules.h"
 #include "judge/audits.h"
 
 namespace o2lab {
@@ -15,13 +17,22 @@ namespace {
 /// lockup (Documentation/admin-guide/tainted-kernels.rst).
 constexpr std::pair<unsigned, char> kFaultTaints[] = {{5, 'B'}, {7, 'D'}, {9, 'W'}, {14, 'L'}};
 
+/// Returns true if the only WARN in the node's kernel log is the false positive that CaseRecord ignores. The
+/// console would not do, because the warning may be older than the node's checkpoint.
+bool warned_only_about_dlm_memcpy(Node& node) {
+  return node
+      .run(fmt::format("dmesg | grep -qF {} && test $(dmesg | grep -c 'WARNING: CPU:') = 1",
+                       shell_line({std::string(kDlmMemcpyFalsePositive)})))
+      .ok();
+}
+
 std::string read_error_taint_flags(Node& node) {
   const std::string text = node.sh("cat /proc/sys/kernel/tainted");
   const uint64_t bits = std::strtoull(text.c_str(), nullptr, 10);
   std::string out;
   for (const auto& [bit, letter] : kFaultTaints)
     if ((bits >> bit & 1U) != 0) out += letter;
-  return out;
+  return out == "W" && warned_only_about_dlm_memcpy(node) ? "" : out;
 }
 
 /// Returns true if the node's console has shown a kernel error report since the node was powered on. Waits
