@@ -129,6 +129,9 @@ struct ClusterSettings {
 };
 ClusterSettings cluster_settings(const Topology& topology, int nodes);
 
+/// The metric that marks a result whose nodes ran with KVM. One run may use both accelerators.
+inline constexpr const char* kUsedKvmMetric = "used_kvm";
+
 struct CaseResult {
   std::string suite;
   std::string name;

@@ -81,9 +81,15 @@ void upgrade_schema(Database& db, int64_t target_version) {
   if (found < target_version) db.run(fmt::format("PRAGMA user_version = {}", target_version));
 }
 
-bool has_cost_metrics(const CaseResult& result) {
-  return std::ranges::any_of(kCostMetrics,
-                             [&](const CostMetric& metric) { return result.facts.contains(metric.key); });
+/// The table `costs` also records the use of KVM, because durations are comparable only for one accelerator.
+bool belongs_in_costs_table(const std::string& key) {
+  return key == kUsedKvmMetric ||
+         std::ranges::any_of(kCostMetrics, [&](const CostMetric& metric) { return key == metric.key; });
+}
+
+bool needs_costs_table(const CaseResult& result) {
+  return std::ranges::any_of(result.facts,
+                             [](const auto& fact) { return belongs_in_costs_table(fact.first); });
 }
 
 }  // namespace
@@ -133,7 +139,7 @@ bool RunHistory::add(const RunResult& run, const fs::path& run_dir,
   const auto has_host_time = [](const CaseResult& c) { return c.waited() != c.duration(); };
   if (std::any_of(run.cases.begin(), run.cases.end(), has_host_time))
     upgrade_schema(db_, kSchemaVersionWithHostTimeColumn);
-  if (std::ranges::any_of(run.cases, has_cost_metrics)) upgrade_schema(db_, kSchemaVersionWithCostsTable);
+  if (std::ranges::any_of(run.cases, needs_costs_table)) upgrade_schema(db_, kSchemaVersionWithCostsTable);
   Statement add_case = db_.prepare(
       "INSERT OR IGNORE INTO cases(run, name, folder, flavour, verdict, class, reason, duration_ns, attempts, expected) VALUES(?,?,?,?,?,?,?,?,?,?)");
   Statement add_report = db_.prepare("INSERT INTO reports VALUES(?,?,?,?,?)");
@@ -176,9 +182,9 @@ bool RunHistory::add(const RunResult& run, const fs::path& run_dir,
           .bind(one.upper)
           .bind(one.ok ? 1 : 0)
           .run();
-    for (const CostMetric& metric : kCostMetrics)
-      if (const auto cost = c.facts.find(metric.key); cost != c.facts.end())
-        db_.prepare("INSERT INTO costs VALUES(?,?,?)").bind(id).bind(cost->first).bind(cost->second).run();
+    for (const auto& [key, value] : c.facts)
+      if (belongs_in_costs_table(key))
+        db_.prepare("INSERT INTO costs VALUES(?,?,?)").bind(id).bind(key).bind(value).run();
     if (i < case_events.size())
       for (const ReactionTime& one : case_events[i].cluster_reaction_times)
         add_time.bind(id).bind(one.kind).bind(one.seconds).run();
@@ -220,6 +226,7 @@ void RunHistory::read_costs(std::vector<StoredCase>& cases) {
     costs.bind(one.id);
     while (costs.step()) one.costs[costs.text(0)] = costs.real(1);
     costs.run();
+    if (one.costs.erase(kUsedKvmMetric) > 0) one.qemu_accelerator = "kvm";
   }
 }
 

@@ -208,6 +208,20 @@ TEST_F(HistoryTest, AddsTheTableOfCostsToAnExistingDatabaseAndCopiesIt) {
   }
 }
 
+TEST_F(HistoryTest, KeepsTheAcceleratorOfEachCase) {
+  RunHistory history(file_);
+  RunResult with_tcg = run(1), with_kvm = run(2);
+  with_tcg.accel = with_kvm.accel = "kvm+tcg";
+  with_kvm.cases[0].add_metric(kUsedKvmMetric, 1);
+  add(history, with_tcg);
+  add(history, with_kvm);
+  const std::vector<StoredCase> stored = history.cases(with_kvm.cases[0].full_name());
+  ASSERT_THAT(stored, SizeIs(2));
+  EXPECT_EQ(stored[0].qemu_accelerator, "kvm+tcg");
+  EXPECT_EQ(stored[1].qemu_accelerator, "kvm");
+  EXPECT_THAT(stored[1].costs, SizeIs(0));
+}
+
 TEST_F(HistoryTest, UpgradesOlderDatabase) {
   {
     RunHistory history(file_);

@@ -24,9 +24,6 @@
 
 namespace o2lab {
 
-/// The metric that marks a result whose nodes ran with KVM. One run may use both accelerators.
-inline constexpr const char* kUsedKvmMetric = "used_kvm";
-
 /// Returns a name for a new run directory: UTC start time and four random hex digits.
 std::string new_run_id();
 
