@@ -120,6 +120,8 @@ touch "$tmp/fake/fail-A.One" "$tmp/fake/fail-some-bug"
 nightly 'a new failure' 1 '^main: 1 new failure \(failing: A.One' --sample 1
 check 'the longest untested configuration follows the main one' test "$(ran_on)" = 'main main main new old'
 check 'the longest untested case comes first' grep -qx "$untested" "$tmp/fake/ran"
+out=$nights/latest/main/shard-0
+check 'a night lists the one earlier run of its configuration' test -s "$out/$(<"$out/earlier-runs")/progress.jsonl"
 check 'a bug that no longer reproduces is new' grep -q '^bugs: some-bug: new: fail' "$tmp/out"
 check 'the matrix has the date of a cell' grep -q '<th>A.Two</th><td class="pass tonight".*>pass 2030-01-02<' "$nights/latest/index.html"
 check 'a message stays text in HTML' test "$(grep -c '<b>' "$nights/latest/index.html")" = 0

@@ -49,12 +49,22 @@ resume_run() {
   if ((code == 2)); then touch "$1/not-resumable" && code=0; else mark_attempted "${left[@]}"; fi
 }
 
+# Prints the runs of this configuration in other nights, relative to $out. o2lab chooses the accelerator of a case, and estimates
+# the remaining time, from their durations.
+list_earlier_runs() {
+  local journal
+  for journal in "$nights"/[0-9]*/"$name"/shard-*/[0-9]*/progress.jsonl; do
+    if [[ $journal != "$night"/* ]]; then dirname "../../../${journal#"$nights"/}"; fi
+  done
+}
+
 run_cases() {
   local run runs run_options
   # With its configuration's history, the HTML report of a run shows earlier nights. Shards on several hosts must not share an
   # SQLite file; the report imports their runs.
   mkdir -p "$nights/history/$name"
   if ((shard_count == 1)); then ln -sfn "../../../history/$name/history.db" "$out/history.db"; fi
+  list_earlier_runs >"$out/earlier-runs"
   mapfile -t runs < <(list_resumable_runs)
   for run in "${runs[@]}"; do
     has_time || return 0

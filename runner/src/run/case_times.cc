@@ -2,6 +2,8 @@
 #include "run/case_times.h"
 
 #include <algorithm>
+#include <functional>
+#include <sstream>
 
 #include "base/error.h"
 #include "base/strings.h"
@@ -73,8 +75,10 @@ std::vector<fs::path> recent_run_dirs(const fs::path& results) {
   std::error_code error;
   for (const auto& entry : fs::directory_iterator(results, error))
     if (entry.is_directory() && !entry.is_symlink()) runs.push_back(entry.path());
+  std::istringstream earlier(read_file_or_empty(results / "earlier-runs"));
+  for (std::string run; std::getline(earlier, run);) runs.push_back(results / run);
   // Run directories are named after their start time in UTC, so the names sort by age.
-  std::sort(runs.rbegin(), runs.rend());
+  std::ranges::sort(runs, std::greater(), [](const fs::path& run) { return run.filename(); });
   // Without this limit, o2lab could read all stored runs at every start.
   constexpr size_t kMaxRuns = 40;
   if (runs.size() > kMaxRuns) runs.resize(kMaxRuns);

@@ -31,7 +31,8 @@ using CaseTimesByName = std::map<std::string, CaseTimes>;
 /// malformed line.
 CaseTimesByName read_case_times(const fs::path& repository);
 
-/// Returns the directories of the last 40 runs below `results`, newest first.
+/// Returns the directories of the last 40 runs below `results`, newest first. The file `earlier-runs` in
+/// `results` can list more of them, one relative path per line.
 std::vector<fs::path> recent_run_dirs(const fs::path& results);
 
 /// Returns the times of the newest pass of each case under TCG. `runs` is sorted newest first.

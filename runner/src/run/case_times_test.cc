@@ -57,6 +57,14 @@ TEST(CaseTimes, AreMeasuredInTheNewestRunWithTcg) {
   EXPECT_EQ(times.cpu_seconds, 50);
 }
 
+TEST(CaseTimes, RecentRunsIncludeTheListedEarlierOnes) {
+  const TemporaryDir dir{testing::TempDir()};
+  fs::create_directory(dir.path() / "20300103");
+  write_file(dir.path() / "earlier-runs", "../z/20300101\n../a/20300102\n");
+  EXPECT_THAT(recent_run_dirs(dir.path()), ElementsAre(dir.path() / "20300103", dir.path() / "../a/20300102",
+                                                       dir.path() / "../z/20300101"));
+}
+
 TEST(CaseTimes, CaseThatWasSlowerWithKvmReturnsToTcg) {
   const CaseTimesByName times{{"S.Busy", {3, 60, 50}}};
   EXPECT_THAT(cases_faster_with_kvm(times, {run_of("kvm", 20s, 5)}), ElementsAre("S.Busy"));
