@@ -35,6 +35,9 @@ check() {
   shift
   if "$@"; then ok "$name"; else not_ok "$name" "failed: $*"; fi
 }
+# case_dir RUN CASE: prints the directory of the last attempt of a case. After a retry, its name has a suffix.
+case_dir() { echo "$1/$(jq -r --arg name "$2" '.cases[] | select(.suite + "." + .name == $name).dir' "$1/results.json")"; }
+
 summary() {
   printf '%d passed, %d failed, %d skipped\n' "$passed" "$failed" "$skipped"
   ((failed == 0))

@@ -96,7 +96,7 @@ while read -r defect rest; do
   env "${env_of_lab[@]}" "$O2LAB" run "$name" "${options[@]}" --bundles 0 --kernel "stock@$defect" --results "$tmp/results-$defect" >"$tmp/out-$defect" 2>&1 \
     </dev/null || code=$?
   check "$defect makes $name fail" test "$code" = 1
-  verdict=$tmp/results-$defect/latest/cases/${name//\//_}/verdict.json
+  verdict=$(case_dir "$tmp/results-$defect/latest" "$name")/verdict.json
   check "$defect: the verdict matches: $text" grep -qE "$text" "$verdict"
   check "$defect: the HTML report describes it" html_report_contains "$tmp/results-$defect/latest" "$text"
   measure_layout "$tmp/results-$defect/latest/index.html" >"$tmp/layout.json" || true

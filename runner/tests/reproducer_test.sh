@@ -30,7 +30,7 @@ run=$tmp/results/latest
 # verdict_is NAME VERDICT [TEXT]: TEXT must be in a message or a warning of the case.
 verdict_is() {
   jq -e --arg verdict "$2" --arg text "${3-}" '.verdict == $verdict and ([.messages, .warnings] | tostring | contains($text))' \
-    "$run/cases/Reproducer.$1/verdict.json" >/dev/null
+    "$(case_dir "$run" "Reproducer.$1")/verdict.json" >/dev/null
 }
 nothing='mounted nothing and touched no cluster file system'
 check 'the run fails, and has finished' test "$code" = 1 -a -z "$(grep 'did not finish' "$tmp/out")"
@@ -47,7 +47,7 @@ check "the exit status of syzkaller's programs is only a warning" verdict_is Ref
 check 'a program that reaches the time limit passes' verdict_is Endless pass 'was stopped after'
 check 'an error about its own image is only a warning' verdict_is Endless pass 'OCFS2: ERROR (device loop0)'
 check 'that error fails a program that declares no damaged images' verdict_is Undeclared fail 'OCFS2: ERROR (device loop0)'
-check 'its image is unmounted' test "$(grep -c 'Unmounting device (7,0)' "$run/cases/Reproducer.Endless/node1.dmesg")" = 2
+check 'its image is unmounted' test "$(grep -c 'Unmounting device (7,0)' "$(case_dir "$run" Reproducer.Endless)/node1.dmesg")" = 2
 check 'a syz program that mounts another file system passes' verdict_is Erofs pass
 check 'syz-execprog gets the options of the program' \
   grep -q -- '-repeat=0 -threaded=false -procs=3 -sandbox=none' "$run/cases/Reproducer.Erofs/program.log"
