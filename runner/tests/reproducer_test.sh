@@ -50,7 +50,7 @@ check 'that error fails a program that declares no damaged images' verdict_is Un
 check 'its image is unmounted' test "$(grep -c 'Unmounting device (7,0)' "$(case_dir "$run" Reproducer.Endless)/node1.dmesg")" = 2
 check 'a syz program that mounts another file system passes' verdict_is Erofs pass
 check 'syz-execprog gets the options of the program' \
-  grep -q -- '-repeat=0 -threaded=false -procs=3 -sandbox=none' "$run/cases/Reproducer.Erofs/program.log"
+  grep -q -- '-repeat=0 -threaded=false -procs=3 -sandbox=none' "$(case_dir "$run" Reproducer.Erofs)/program.log"
 check_no_leftovers 'reproducers'
 
 summary

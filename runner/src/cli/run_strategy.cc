@@ -25,7 +25,7 @@ namespace o2lab {
 namespace {
 
 /// Returns a function that gives the expected duration of a case. Durations from the nightly plan take
-/// precedence, because the results directory of a shard has no earlier runs. cases/times.tsv fills the gaps.
+/// precedence, because a shard of that plan has no earlier runs. cases/times.tsv fills the gaps.
 std::function<Duration(const RegisteredCase&)> expected_durations(const RunArguments& options) {
   std::map<std::string, Duration> durations = options.planned_durations.empty()
                                                   ? latest_case_durations(options.run.results_dir)

@@ -17,11 +17,11 @@ namespace {
 /// lockup (Documentation/admin-guide/tainted-kernels.rst).
 constexpr std::pair<unsigned, char> kFaultTaints[] = {{5, 'B'}, {7, 'D'}, {9, 'W'}, {14, 'L'}};
 
-/// Returns true if the only WARN in the node's kernel log is the false positive that CaseRecord ignores. The
-/// console would not do, because the warning may be older than the node's checkpoint.
+/// Returns true if the only report in the node's kernel log is the false positive that CaseRecord ignores.
+/// The console would not do, because the warning may be older than the node's checkpoint.
 bool warned_only_about_dlm_memcpy(Node& node) {
   return node
-      .run(fmt::format("dmesg | grep -qF {} && test $(dmesg | grep -c 'WARNING: CPU:') = 1",
+      .run(fmt::format("dmesg | grep -qF {} && test $(dmesg | grep -cE 'WARNING: CPU:|BUG: ') = 1",
                        shell_line({std::string(kDlmMemcpyFalsePositive)})))
       .ok();
 }
