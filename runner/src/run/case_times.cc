@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <functional>
-#include <sstream>
 
 #include "base/error.h"
 #include "base/strings.h"
@@ -75,8 +74,8 @@ std::vector<fs::path> recent_run_dirs(const fs::path& results) {
   std::error_code error;
   for (const auto& entry : fs::directory_iterator(results, error))
     if (entry.is_directory() && !entry.is_symlink()) runs.push_back(entry.path());
-  std::istringstream earlier(read_file_or_empty(results / "earlier-runs"));
-  for (std::string run; std::getline(earlier, run);) runs.push_back(results / run);
+  for (const std::string& run : split_lines(read_file_or_empty(results / "earlier-runs")))
+    runs.push_back(results / run);
   // Run directories are named after their start time in UTC, so the names sort by age.
   std::ranges::sort(runs, std::greater(), [](const fs::path& run) { return run.filename(); });
   // Without this limit, o2lab could read all stored runs at every start.
