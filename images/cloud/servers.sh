@@ -152,7 +152,7 @@ build_image() { # RELEASE REFRESH (yes: rebuild even if the image is up to date)
 in_network_namespace() { nsenter --net="/proc/$(cat "$state/network.pid")/ns/net" "$@"; }
 
 start_node() { # NODE
-  local kernel accelerator=tcg cpu=max,-cx16 # QEMU 7.2 can leave garbage in the flags after cmpxchg16b
+  local kernel accelerator=tcg cpu=max,-cx16,-erms,-fsrm # as for the lab's nodes: runner/src/vm/domain_xml.cc
   [ -d "$state" ] || die "the servers are not running; run $0 up" 2
   [ ! -d "/proc/$(cat "$state/node$1.pid" 2>/dev/null || echo none)" ] || die "node$1 is already running" 2
   # On some hosts /dev/kvm opens but cannot boot a guest, so use the result of the KVM probe of `o2lab doctor`.
