@@ -22,9 +22,6 @@ namespace o2lab {
 
 namespace {
 
-/// The time limit of the test script on the Debian servers. It stays below one hour, after which the lab
-/// aborts any case.
-constexpr Duration kServersTimeout = 58min;
 constexpr std::string_view kTwoServersNamePrefix = "TwoOf";
 
 std::string debian_release_of(const CaseSpec& spec) {

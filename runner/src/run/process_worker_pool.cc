@@ -16,6 +16,7 @@
 #include "base/cpu_time.h"
 #include "base/process.h"
 #include "caseapi/case_spec.h"
+#include "caseapi/servers.h"
 #include "worker/json_lines.h"
 
 namespace o2lab {
@@ -53,6 +54,10 @@ ExitStatus wait_for_exit(pid_t pid) {
 
 double parse_seconds_field(const nlohmann::json& totals, const char* key) {
   return std::strtod(totals.value(key, "0").c_str(), nullptr);
+}
+
+Duration extra_time_for(const Trial& trial) {
+  return find_case(trial.test)->spec.nodes == 0 ? kServersTimeout : Duration::zero();
 }
 
 std::array<UniqueFd, 2> socket_pair() {
@@ -130,10 +135,10 @@ void ProcessWorkerPool::kill_stuck_workers() {
   if (stop_.raised() && !stop_requested_at_) stop_requested_at_ = Clock::now();
   for (const auto& worker : workers_) {
     if (!worker->current || worker->stuck) continue;
-    const bool timed_out = stop_requested_at_
-                               ? Clock::now() - *stop_requested_at_ > kStopTimeout
-                               : limits_.trial_timeout > Duration::zero() &&
-                                     Clock::now() - worker->trial_started_at > limits_.trial_timeout;
+    const Duration timeout = limits_.trial_timeout + extra_time_for(*worker->current);
+    const bool timed_out = stop_requested_at_ ? Clock::now() - *stop_requested_at_ > kStopTimeout
+                                              : limits_.trial_timeout > Duration::zero() &&
+                                                    Clock::now() - worker->trial_started_at > timeout;
     if (!timed_out) continue;
     worker->stuck = true;
     ::kill(worker->pid, SIGQUIT);  // the worker's supervisor kills any process that is left

@@ -28,9 +28,9 @@ int fake_worker(int number, int fd, const StopFd& stop) {
       const auto trial = message->at("trial").get<Trial>();
       CaseResult result = result_without_run(find_case(trial.test)->spec);
       if (result.name == "Dies") ::raise(SIGKILL);
-      if (result.name == "Waits") {
+      if (result.name == "Waits" || result.name == "OnServers") {
         pollfd raised{stop.get(), POLLIN, 0};
-        ::poll(&raised, 1, 20000);
+        ::poll(&raised, 1, result.name == "Waits" ? 20000 : 300);
       }
       result.seed = 100 + trial.repetition;
       result.flavour = trial.kernel;
@@ -70,10 +70,11 @@ class ListStrategy : public Strategy {
 class ProcessPoolTest : public testing::Test {
  protected:
   static void SetUpTestSuite() {
-    for (const char* name : {"Passes", "Fails", "Dies", "Waits", "Breaks", "Other"}) {
+    for (const char* name : {"Passes", "Fails", "Dies", "Waits", "Breaks", "Other", "OnServers"}) {
       CaseSpec spec;
       spec.suite = "ProcessPoolTest";
       spec.name = name;
+      if (spec.name == "OnServers") spec.nodes = 0;
       register_case(spec, nullptr, {});
     }
   }
@@ -200,6 +201,11 @@ TEST_F(ProcessPoolTest, HungWorkerIsKilled) {
   EXPECT_EQ(results[0].failure, FailureClass::infra);
   EXPECT_THAT(results[0].messages.at(0).text, HasSubstr("the worker of lab 1 did not finish the case"));
   EXPECT_EQ(results[1].verdict, Verdict::pass);
+}
+
+TEST_F(ProcessPoolTest, CaseOnServersMayExceedTheTrialTimeout) {
+  ListStrategy strategy{"OnServers"};
+  EXPECT_EQ(run(strategy, {.trial_timeout = 1ns}).at(0).verdict, Verdict::pass);
 }
 
 TEST_F(ProcessPoolTest, JournalOmitsSkipsAfterAStop) {
