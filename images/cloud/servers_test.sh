@@ -99,13 +99,20 @@ run_manual_commands() { # NAME
   log_progress "$count commands typed"
 }
 
-# Starts a background writer that appends numbered lines to a file and prints each number after the sync. The sleep keeps the
-# writer from using all the CPU.
+# Starts a background writer that appends numbered lines to a file and prints each number after the sync. The writer pauses and
+# starts no processes, because without KVM it would otherwise use half of the server's CPU.
 start_writer() { # NODE
   file[$1]=log.node$1.$(find "$acked" -name "log.node$1.*" | wc -l)
-  on "$1" "rm -f /run/enough; i=0; until [ -e /run/enough ]; do
-      echo \$((i += 1)) >>/srv/shared/${file[$1]} && sync /srv/shared/${file[$1]} && echo \$i || exit; sleep 0.2; done" \
-    </dev/null >"$acked/${file[$1]}" 2>/dev/null &
+  on "$1" "rm -f /run/enough; exec perl - /srv/shared/${file[$1]}" >"$acked/${file[$1]}" 2>/dev/null <<'END' &
+use IO::Handle;
+STDOUT->autoflush;
+for (my $line = 1; !-e '/run/enough'; $line++) {
+  my $log;
+  open($log, '>>', $ARGV[0]) && print($log "$line\n") && $log->flush && $log->sync && close($log) or exit 1;
+  print "$line\n";
+  select(undef, undef, undef, 0.5);
+}
+END
   writer[$1]=$!
   wait_for "node$1 writes" 300 has_acked_more_than "$1" 5
 }
