@@ -6,8 +6,8 @@
 # lists them as its requirements.
 set -euo pipefail
 
-# shellcheck source=runner/tests/make_lib.sh
-source "$(dirname "$0")/tests/make_lib.sh"
+# shellcheck source=lab/make/lib.sh
+source "$(dirname "$0")/../lab/make/lib.sh"
 compiler=$1 packages=$2
 shift 2
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The target "releases": today's program with the cases of each earlier release, as o2lab-RELEASE (tests/promises_test.sh).
+# The target "releases": today's program with the cases of each earlier release, as o2lab-RELEASE (tests/scripts/promises_test.sh).
 add_custom_target(releases)
 file(GLOB archives CONFIGURE_DEPENDS testdata/releases/*.tar.xz)
 file(GLOB helper_headers RELATIVE ${CHECKOUT}/cases ${CHECKOUT}/cases/*.h)

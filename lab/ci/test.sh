@@ -6,8 +6,8 @@
 # Without TREE, the steps get Debian's unpatched kernel, which needs no whole compile.
 set -euo pipefail
 
-# shellcheck source=runner/tests/lib.sh
-source "$(dirname "$0")/../../runner/tests/lib.sh"
+# shellcheck source=runner/tests/lib/lib.sh
+source "$(dirname "$0")/../../runner/tests/lib/lib.sh"
 cd "$repository"
 # A container sees only the checkout, and gets variables only as arguments of make.
 mkdir -p results

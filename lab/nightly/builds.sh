@@ -4,8 +4,8 @@
 # Usage: builds.sh KERNEL
 set -euo pipefail
 
-# shellcheck source=runner/tests/make_lib.sh
-source "$(dirname "$0")/../../runner/tests/make_lib.sh"
+# shellcheck source=lab/make/lib.sh
+source "$(dirname "$0")/../make/lib.sh"
 kernel=$1
 
 sort_unique() { printf '%s\n' "$@" | LC_ALL=C sort -u; }

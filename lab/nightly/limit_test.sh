@@ -9,8 +9,8 @@ set -euo pipefail
 unset CDPATH
 here=$(cd "$(dirname "$(realpath "$0")")" && pwd)
 export O2LAB=${O2LAB:-/bin/true}
-# shellcheck source=runner/tests/lib.sh
-source "$here/../../runner/tests/lib.sh"
+# shellcheck source=runner/tests/lib/lib.sh
+source "$here/../../runner/tests/lib/lib.sh"
 # shellcheck source=lab/nightly/slurm.sh
 source "$here/slurm.sh"
 for program in slurmctld slurmd munged; do

@@ -128,10 +128,10 @@ run_one_bug() {
 
 run_bugs() { run_each_item run_one_bug; }
 
-list_planted() { "$repository/runner/tests/planted_test.sh" --list | sed 's/^/item /'; }
+list_planted() { "$repository/runner/tests/nodes/planted_test.sh" --list | sed 's/^/item /'; }
 
 run_one_planted_defect() {
-  if command -v chromium >/dev/null; then run_script "$root/runner/tests/planted_test.sh" "$1"; else skip_reason='needs chromium'; fi
+  if command -v chromium >/dev/null; then run_script "$root/runner/tests/nodes/planted_test.sh" "$1"; else skip_reason='needs chromium'; fi
 }
 
 run_planted() { run_each_item run_one_planted_defect; }
@@ -140,8 +140,8 @@ list_tools() { printf 'item %s\n' debugging emulated-kvm sanitizers; }
 
 run_one_tool_test() {
   case $1 in
-    debugging) if command -v gdb >/dev/null; then run_script "$root/runner/tests/debug_test.sh" "$kernel"; else skip_reason='needs gdb'; fi ;;
-    emulated-kvm) if ((EUID == 0)); then run_script "$root/runner/tests/kvm_test.sh" "$kernel"; else skip_reason='needs root'; fi ;;
+    debugging) if command -v gdb >/dev/null; then run_script "$root/runner/tests/nodes/debug_test.sh" "$kernel"; else skip_reason='needs gdb'; fi ;;
+    emulated-kvm) if ((EUID == 0)); then run_script "$root/runner/tests/nodes/kvm_test.sh" "$kernel"; else skip_reason='needs root'; fi ;;
     sanitizers)
       run_script make -C "$repository" sanitizer-test
       # make exits with 2 for any failure.
@@ -179,8 +179,8 @@ run_one_suite() {
 
 run_suites() { run_each_item run_one_suite; }
 
-list_manual() { "$repository/runner/tests/docs_examples.sh" --list | sed 's/^/item /'; }
+list_manual() { "$repository/runner/tests/nodes/docs_examples.sh" --list | sed 's/^/item /'; }
 
-run_examples_of_one_page() { run_script "$repository/runner/tests/docs_examples.sh" "$1" "$out/$1"; }
+run_examples_of_one_page() { run_script "$repository/runner/tests/nodes/docs_examples.sh" "$1" "$out/$1"; }
 
 run_manual() { run_each_item run_examples_of_one_page; }

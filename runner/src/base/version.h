@@ -4,7 +4,7 @@
 
 namespace o2lab {
 
-/// `o2lab --version` prints it and run.json stores it. tests/help_test.sh checks that the changelogs of the
+/// `o2lab --version` prints it and run.json stores it. tests/scripts/help_test.sh checks that the changelogs of the
 /// three Debian packages have the same version.
 inline constexpr const char* kVersion = "0.1";
 

@@ -26,7 +26,7 @@ std::string without_list_markers(std::string text) {
 }
 
 /// With O2LAB_PARSE_ONLY=1, a command checks its arguments and does nothing else. Files that they name need
-/// not exist. tests/docs_test.sh checks the commands of the manual this way.
+/// not exist. tests/scripts/docs_test.sh checks the commands of the manual this way.
 bool is_parse_only() {
   const char* value = std::getenv("O2LAB_PARSE_ONLY");
   return value != nullptr && std::string_view(value) == "1";

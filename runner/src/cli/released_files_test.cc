@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Checks compatibility with the files recorded from earlier releases. These checks would need running nodes
-// if done through the command line. tests/promises_test.sh has the other compatibility checks.
+// if done through the command line. tests/scripts/promises_test.sh has the other compatibility checks.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,0 +1,40 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Functions for the scripts that the Makefile calls. Sourcing this file changes to the top of the checkout.
+#
+# The Makefile must call these scripts directly, and they must not start a step from a subshell: when make is terminated, part.sh
+# notices only the death of its own parent.
+
+unset CDPATH
+cd "$(dirname "${BASH_SOURCE[0]}")/../.." || exit
+root=$(pwd -P)
+# make exports O2LAB and PART if its command line overrides them. PART is shell text, as in a recipe.
+o2lab=${O2LAB:-build/o2lab}
+part_command=${PART:-lab/make/part.sh}
+
+# run_step NAME LIMIT SIGNAL COMMAND…: runs COMMAND with a time limit in seconds (see part.sh).
+run_step() { eval "$part_command" '"$@"'; }
+
+# exec_step NAME LIMIT SIGNAL COMMAND…: like run_step, for the last step of a script. The step replaces the script, so that a
+# terminated make waits until the step has cleaned up.
+exec_step() { eval exec "$part_command" '"$@"'; }
+
+# build_kernel FLAVOUR[@NAME] [exec_step]: see kernel-config/variant.sh for NAME.
+build_kernel() {
+  local command=(kernel-config/build.sh) limit=2700
+  # The configuration of a distribution has ten times as many options as the flavour lab.
+  if [[ $1 == custom* ]]; then limit=43200; fi
+  if [[ $1 == *@* ]]; then command=(kernel-config/variant.sh "$1"); fi
+  KERNEL=$1 "${2:-run_step}" "kernel $1" "$limit" TERM "${command[@]}"
+}
+
+build_stack_image() { run_step 'image stack' 1200 TERM images/build.sh stack; }
+
+# configure_cmake SOURCE_DIR NAME OPTION…: configures build/NAME. The output of CMake is printed only if it fails.
+configure_cmake() {
+  local log=build/$2-cmake.log
+  cmake -S "$1" -B "build/$2" -G Ninja "${@:3}" >"$log" 2>&1 || {
+    cat "$log" >&2
+    exit 3
+  }
+}

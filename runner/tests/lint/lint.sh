@@ -1,0 +1,43 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# `make lint`: runs the static checks of the C++ sources and the shell scripts. Stops at the first check that fails.
+# Usage: lint.sh [BASE]    clang-tidy checks only the files that have changed since the commit BASE (see tidy_changed.sh)
+set -euo pipefail
+unset CDPATH
+cd "$(dirname "$0")/../../.."
+
+# Two classes with the same name violate the one-definition rule, which the linker does not report.
+check_class_names() {
+  local duplicates
+  duplicates=$(git grep -hoE '^(struct|class) [A-Z][A-Za-z0-9]+ ' -- 'runner/src/*.h' | awk '{print $2}' | sort | uniq -d)
+  if [[ -n $duplicates ]]; then
+    echo "lint: more than one header defines these classes; rename one of each: $duplicates" >&2
+    exit 1
+  fi
+}
+
+# A misspelt event kind matches nothing, so the project's own code uses the constants of base/event_types.h.
+check_event_types() {
+  if git grep -nE '[.>]is\("' -- runner/src cases ':!*_test.cc' >&2; then
+    echo 'lint: these lines name an event with strings; use a constant of runner/src/base/event_types.h' >&2
+    exit 1
+  fi
+}
+
+# Prints the files that start with a shebang line for a shell. Symbolic links are skipped, because those of an image overlay point
+# to files of the guest.
+list_shell_scripts() {
+  # shellcheck disable=SC2016 # expanded by sh and awk
+  git ls-files -co --exclude-standard | xargs -r sh -c 'find "$@" -type f' sh |
+    xargs -r awk 'FNR == 1 && /^#!.*(ba)?sh/ { print FILENAME } { nextfile }' 2>/dev/null
+}
+
+runner/tests/lint/format.sh --dry-run -Werror
+check_class_names
+check_event_types
+runner/tests/lint/include_order.sh
+runner/tests/lint/public_headers.sh
+list_shell_scripts | xargs -r shellcheck -x
+# Debian has no package of actionlint.
+if command -v actionlint >/dev/null; then actionlint lab/ci/github.yml; fi
+exec runner/tests/lint/tidy_changed.sh "$@"

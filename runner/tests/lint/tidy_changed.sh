@@ -1,0 +1,18 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Runs clang-tidy on the C++ files that changed since BASE, including uncommitted ones. BASE is the first argument. The default is
+# the merge base with main, or the previous commit on main itself.
+set -euo pipefail
+unset CDPATH
+cd "$(dirname -- "$0")/../../.."
+
+base=${1:-$(git merge-base HEAD origin/main 2>/dev/null || git merge-base HEAD main)}
+[[ $(git rev-parse "$base") != $(git rev-parse HEAD) ]] || base=$(git rev-parse --verify -q 'HEAD~1') || exit 0
+
+mapfile -t files < <({ git diff --name-only --diff-filter=d "$base"; git ls-files -o --exclude-standard; } |
+  grep -E '^(runner/src|cases)/.*\.cc$' | sort -u)
+((${#files[@]} > 0)) || exit 0
+cmake -S runner -B build/lint -G Ninja -DO2LAB_PCH=OFF -DO2LAB_TOGETHER=OFF >/dev/null
+printf 'clang-tidy: %d files changed since %s\n' "${#files[@]}" "$(git describe --always "$base")"
+# clang-tidy prints its findings on stdout. Stderr has only notes about suppressed warnings.
+printf '%s\n' "${files[@]}" | xargs -P "$(nproc)" -n 2 clang-tidy -p build/lint --quiet 2>/dev/null

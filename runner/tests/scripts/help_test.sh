@@ -1,0 +1,66 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Tests what o2lab says about itself: version, help, manual page, bash completion and the list of cases. Needs no VM.
+set -euo pipefail
+
+# shellcheck source=runner/tests/lib/lib.sh
+source "$(dirname "$0")/../lib/lib.sh"
+trap 'rm -rf "$tmp" "$rt"' EXIT
+export O2LAB_ROOT=$repository LC_ALL=C.UTF-8
+unset COLUMNS GTEST_TOTAL_SHARDS GTEST_SHARD_INDEX
+
+version=$(lab --version)
+check 'the command version is the same as --version' test "$(lab version)" = "$version"
+for package in runner/package/o2lab kernel-config/dkms images/agent; do
+  check "$package has the version of the program" \
+    test "o2lab $(sed -nE '1s/.*\((.*)\).*/\1/p' "$repository/$package/debian/changelog")" = "$version"
+done
+
+lab --help >"$tmp/help"
+code=0
+lab >"$tmp/out" || code=$?
+check 'no command: the help, and exit code 2' test "$code" = 2 -a "$(<"$tmp/out")" = "$(<"$tmp/help")"
+check 'help is --help' cmp <(lab help) "$tmp/help"
+check 'help run is run --help' cmp <(lab help run) <(lab run --help)
+mapfile -t commands < <(sed -nE 's/^  ([a-z-]+)  +[A-Z].*/\1/p' "$tmp/help")
+check '--help names the commands' test "${#commands[@]}" -ge 27
+for command in "${commands[@]}"; do
+  lab "$command" --help >"$tmp/out"
+  check "$command --help" grep -q "^Usage: o2lab $command" "$tmp/out"
+  cat "$tmp/out" >>"$tmp/help"
+done
+# Examples and single words, such as paths, are not broken.
+check 'the help fits into 80 columns' test -z "$(grep -E '^.{81}' "$tmp/help" | grep -vE '^  [^ ].*o2lab |^  o2lab |^ *[^ ]+$')"
+check 'the help shows no internals of the parser' test -z "$(grep -E 'TEXT:|INT:|FLOAT|UINT|Excludes:|Needs:' "$tmp/help")"
+
+lab help --man >"$tmp/o2lab.1"
+check 'the manual page has every command' test "$(grep -c '^\.SS' "$tmp/o2lab.1")" = "${#commands[@]}"
+if command -v groff >/dev/null; then
+  check 'groff has no warning about the manual page' test -z "$(groff -man -Tutf8 -k -ww -z "$tmp/o2lab.1" 2>&1)"
+fi
+
+# shellcheck source=/dev/null
+source <(lab help --bash-completion)
+# check_completion WANTED WORD…: completes the last word.
+check_completion() {
+  local COMP_WORDS=("$O2LAB" "${@:2}") COMP_CWORD=$(($# - 1)) COMPREPLY
+  XDG_STATE_HOME=$tmp/state _o2lab "$O2LAB" "${COMP_WORDS[-1]}" "${COMP_WORDS[-2]}"
+  check "completion of: ${*:2}" test "${COMPREPLY[*]}" = "$1"
+}
+check_completion bisect bis
+check_completion bisect help bis
+check_completion '--until-fail --until-confident' run --until
+check_completion 'disk user' up --mode ''
+check_completion user up --mode = u
+check_completion Fencing.SplitOfTwoFencesTheHigherNumber run --fresh Fencing.SplitOfTwoFencesTheH
+check_completion Fencing.SplitOfTwoFencesTheHigherNumber try a.patch --cases Fencing.SplitOfTwoFencesTheH
+check_completion '' run --results Fencing
+check_completion '' exec node1 -- ls --l
+
+check 'list in a pipe: one line for each case' grep -qE '^Fencing\.SplitOfTwoFencesTheHigherNumber +2 nodes  lab-test +(-|[0-9.]+ [a-z]+)  when ' <(lab list Fencing)
+env "${env_of_lab[@]}" COLUMNS=80 script -qec "$(printf '%q list' "$O2LAB")" /dev/null </dev/null | tr -d '\r' >"$tmp/table"
+check 'list on a terminal: a table' grep -qE '^CASE +NODES  SELECTION  LAST RUN$' "$tmp/table"
+check 'list on a terminal: fits into its width' test -z "$(grep -E '^.{81}' "$tmp/table" | grep ' ')"
+check 'list --selection lab-test: the cases that run selects' \
+  test "$(lab list --selection lab-test | wc -l)" = "$(lab run --gtest_list_tests | grep -c '^  ')"
+summary

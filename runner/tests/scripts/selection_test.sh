@@ -1,0 +1,103 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Tests that the selection lab-test follows from its evidence, that the program obeys the table, and lab/choose-cases.sh itself.
+# Needs no VM.
+set -euo pipefail
+
+# shellcheck source=runner/tests/lib/lib.sh
+source "$(dirname "$0")/../lib/lib.sh"
+trap 'rm -rf "$tmp" "$rt"' EXIT
+export O2LAB O2LAB_ROOT=$repository
+unset GTEST_FILTER
+
+check 'lab-test.tsv follows from the evidence, and all cases exist' env "${env_of_lab[@]}" "$repository/lab/choose-cases.sh" --check
+
+names() { lab list "$@" | cut -d' ' -f1 | sort; }
+selected_by_run() { lab run --gtest_list_tests "$@" | awk '/^[^ ]+\.$/ { suite = $1 } /^  / { print suite $1 }' | sort; }
+omitted=$(awk '$2 == "standard" { print $1 }' "$repository/cases/selection/lab-test.tsv" | sort)
+one=${omitted%%$'\n'*}
+check 'standard is lab-test plus the omitted cases' test "$(comm -3 <(names --selection standard) <(selected_by_run))" = "$omitted"
+check 'list marks the omitted cases' test "$(lab list --json | jq -r '.[] | select(.selection == "lab-test" and (.runs_by_default | not)).name' | sort)" = "$omitted"
+check 'lab-test has the smoke cases' test -z "$(comm -23 <(names --selection smoke) <(selected_by_run))"
+check 'a pattern selects omitted cases' grep -qxF "$one" <(selected_by_run "${one%%.*}.*")
+check '--gtest_filter selects omitted cases' test "$(selected_by_run --gtest_filter="$one")" = "$one"
+check 'a filter that only excludes cases keeps the selection' test "$(selected_by_run --gtest_filter='*-No.Such')" = "$(selected_by_run)"
+check 'the kernel debug has all standard cases' test "$(selected_by_run --kernel debug)" = "$(names --selection standard)"
+check 'another stack has all standard cases' test "$(names --selection lab-test --stack dlm)" = "$(names --selection standard --stack dlm)"
+
+# A repository with made-up cases. Each case costs 10 s, and the checkpoint of S.Far 5 s more than that of the others.
+tree=$tmp/tree data=$tmp/tree/cases/selection
+mkdir -p "$data" "$tree/lab" "$tree/runner/tests/nodes" "$tree/kernel-config/planted"
+cp -r "$repository"/lab/{choose-cases.sh,selection} "$tree/lab/"
+touch "$data"/{coverage,defects}.tsv "$tree/kernel-config/planted/bug.patch"
+printf '#!/bin/sh\necho old S.Catcher\necho other-stack S.Same/dlm\n' >"$tree/runner/tests/nodes/planted_test.sh"
+cat >"$tmp/o2lab" <<'TEXT'
+#!/bin/sh
+case $* in *smoke) set -- Smoke ;; *) set -- Smoke Catcher Wide Same Far Near Self Fence New ;; esac
+jq -n '[{name: "S.\($ARGS.positional[])", selection: "lab-test", nodes: 1}]' --args "$@"
+TEXT
+chmod +x "$tmp/o2lab" "$tree/runner/tests/nodes/planted_test.sh"
+printf 'S.%s\t1\t1\t10\n' Smoke Catcher Wide Same Far Near Self Fence >"$tree/cases/times.tsv"
+rules() { printf '%s\r\n' 'checkpoint-seconds 5' 'omit self-test S.Se*' 'family fencing 1 S.Fence' "$@" >"$data/rules"; }
+
+# add_result RUN KERNEL CASE VERDICT CHECKPOINT [FIRST_BLOCK LAST_BLOCK]
+add_result() {
+  mkdir -p "$tmp/$1/$3"
+  seq -f 'ocfs2 %g' "${6:-1}" "${7:-0}" | tee "$tmp/$1/$3/blocks-node1.txt" >"$tmp/$1/$3/blocks-node2.txt"
+  jq -nc --args '$ARGS.positional | {suite: "S", name: .[0], dir: .[0], verdict: .[1], checkpoint: .[2]}' "${@:3:3}" >>"$tmp/$1/cases"
+  jq -s --arg kernel "$2" '{kernel: {flavour: $kernel, hash: "h"}, cases: map(.flavour = $kernel)}' "$tmp/$1/cases" >"$tmp/$1/results.json"
+}
+while read -ra row; do add_result blocks stock@block-coverage "${row[0]}" pass "${row[@]:1}"; done <<'TEXT'
+Smoke a 1 10
+Catcher a 1 10
+Wide a 1 60
+Same a 11 55
+Far b 100 124
+Near a 200 219
+Self a 300 399
+Fence a
+TEXT
+choose() { O2LAB=$tmp/o2lab "$tree/lab/choose-cases.sh" "$@" >"$tmp/out" 2>&1; }
+chosen() { awk '$2 == "lab-test" { print $1 }' "$data/lab-test.tsv" | xargs; }
+fails_with() { # CODE TEXT ARGUMENT…
+  local code=0
+  choose "${@:3}" || code=$?
+  ((code == $1)) && grep -qF -- "$2" "$tmp/out"
+}
+
+rules 'budget 60'
+check 'coverage is recorded' choose "$tmp/blocks"
+check 'the most new blocks per second win, with the cost of checkpoints' test "$(chosen)" = 'S.Catcher S.Fence S.Near S.Smoke S.Wide'
+check 'the summary counts each block once' grep -qx 'ocfs2: 80 of the 205 blocks .*' "$tmp/out"
+check 'a case without evidence is not omitted' test "$(grep -c S.New "$data/lab-test.tsv")" = 0
+printf 'S.New\t1\t1\t10\n' >>"$tree/cases/times.tsv"
+choose
+check 'a case without coverage displaces no other' test "$(chosen)" = 'S.Catcher S.Fence S.Near S.New S.Smoke S.Wide'
+sed -i /S.New/d "$tree/cases/times.tsv"
+rules 'budget 0'
+check '--check reports a table that is out of date' fails_with 1 'run lab/choose-cases.sh' --check
+choose
+check 'smoke cases, defects and families do not depend on the budget' test "$(chosen)" = 'S.Catcher S.Fence S.Smoke'
+add_result defect stock@bug Far fail b
+add_result defect stock@bug Near pass a
+choose "$tmp/defect"
+check 'a case that has caught a defect is chosen' test "$(chosen)" = 'S.Catcher S.Far S.Fence S.Smoke'
+add_result again stock@bug Far pass b
+choose "$tmp/again"
+check 'a later pass removes that evidence' test "$(chosen)" = 'S.Catcher S.Fence S.Smoke'
+
+add_result plain stock Far pass b
+check 'a run on another kernel is refused' fails_with 2 'is no evidence' "$tmp/defect" "$tmp/plain"
+check 'a refused run changes no evidence' test "$(grep -c S.Far "$data/defects.tsv")" = 0
+check 'a directory without results is refused' fails_with 2 'no readable results.json' "$tmp"
+rules 'omit slow S.Catcher'
+check 'a rule cannot omit the last case of a defect' fails_with 2 'every case that catches old is omitted'
+rules 'keep important S.Gone'
+check 'a rule with an unknown case is refused' fails_with 2 'rules:4: S.Gone: no standard case'
+rules 'budget much'
+check 'a wrong number is refused' fails_with 2 'rules:4: budget: "much" is not a number'
+rules
+sed -i s/S.Wide/S.Gone/ "$data/coverage.tsv"
+check 'evidence for an unknown case is refused' fails_with 2 'S.Gone: no such case' --check
+
+summary
