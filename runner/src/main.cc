@@ -7,7 +7,7 @@
 #include "base/error.h"
 #include "cli/command.h"
 #include "cli/gtest_flags.h"
-#include "cli/resume.h"
+#include "commands/run/resume.h"
 #include "help/help_formats.h"
 #include "help/help_request.h"
 

@@ -10,7 +10,6 @@
 #include "base/supervisor.h"
 #include "caseapi/case_library.h"
 #include "cli/remote_host.h"
-#include "cli/resume.h"
 #include "kernel/builds.h"
 #include "kernel/custom_kernels.h"
 #include "kernel/kernel_ref.h"
@@ -39,6 +38,16 @@ std::string jobs_option_error(std::string& text) {
 }
 
 }  // namespace
+
+std::optional<OriginalCommandLine> original_client_command() {
+  const char* value = std::getenv(kOriginalCommandVariable);
+  if (value == nullptr) return std::nullopt;
+  try {
+    return nlohmann::json::parse(value).get<OriginalCommandLine>();
+  } catch (const nlohmann::json::exception& error) {
+    fail(ErrorKind::input, "{}: {}", kOriginalCommandVariable, error.what());
+  }
+}
 
 int run_supervised(const std::function<int(const StopFd&)>& command) {
   for (const std::string& leftover : sweep_leftovers()) fmt::print(stderr, "o2lab: {}\n", leftover);

@@ -11,6 +11,7 @@
 #include "base/installed.h"
 #include "base/paths.h"
 #include "cli/args.h"
+#include "report/journal.h"
 #include "worker/run_options.h"
 
 namespace o2lab {
@@ -29,6 +30,13 @@ struct CommandLine {
   };
   std::optional<Resumed> resumed;
 };
+
+/// `o2lab run --connect` passes the user's original command to the remote o2lab in this environment variable,
+/// as JSON.
+inline constexpr const char* kOriginalCommandVariable = "O2LAB_TYPED";
+/// In the remote process of `o2lab run --connect`, returns the command that the user typed on the client
+/// host. Returns nothing if kOriginalCommandVariable is not set.
+std::optional<OriginalCommandLine> original_client_command();
 
 /// Runs `command` under a supervisor process, which cleans up the child processes that `command` leaves
 /// behind. Returns the exit code. SIGINT and similar signals trigger the StopFd that `command` receives.

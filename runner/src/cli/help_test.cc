@@ -2,8 +2,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "cli/case_table.h"
 #include "cli/command.h"
+#include "commands/list/case_table.h"
 #include "help/help_formats.h"
 
 namespace o2lab {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "cli/inputs.h"
-#include "cli/run.h"
+#include "cli/run_arguments.h"
 #include "report/merge.h"
 
 namespace o2lab {

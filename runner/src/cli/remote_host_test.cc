@@ -8,7 +8,7 @@
 #include "base/fd.h"
 #include "base/paths.h"
 #include "base/temporary_dir.h"
-#include "cli/run_remote.h"
+#include "commands/run/run_remote.h"
 
 namespace o2lab {
 namespace other_host_test {

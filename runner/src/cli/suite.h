@@ -2,7 +2,7 @@
 // Implements `o2lab run --suite`, which runs an external test suite on the nodes as one case.
 #pragma once
 
-#include "cli/run.h"
+#include "cli/run_arguments.h"
 #include "suite/suite_image.h"
 
 namespace o2lab {

@@ -16,7 +16,7 @@
 #include "base/valid_text.h"
 #include "caseapi/case_spec.h"
 #include "caseapi/case_stacks.h"
-#include "cli/resume.h"
+#include "cli/command.h"
 #include "cli/schedule_file.h"
 #include "cluster/requirements_text.h"
 #include "commands/repro/bundle_strategy.h"

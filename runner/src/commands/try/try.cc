@@ -14,7 +14,7 @@
 #include "cli/gtest_flags.h"
 #include "cli/last_durations.h"
 #include "cli/prepare_run.h"
-#include "cli/run.h"
+#include "cli/run_arguments.h"
 #include "cli/selection.h"
 #include "cli/suite.h"
 #include "commands/try/try_patch.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "cli/against_strategy.h"
+#include "commands/run/against_strategy.h"
 
 #include <fmt/format.h>
 

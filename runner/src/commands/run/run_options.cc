@@ -3,14 +3,14 @@
 #include <algorithm>
 
 #include "base/installed.h"
-#include "cli/budget.h"
 #include "cli/case_requirements.h"
 #include "cli/cases_option.h"
 #include "cli/command.h"
 #include "cli/plan.h"
-#include "cli/run.h"
 #include "cli/schedule_file.h"
 #include "cli/suite.h"
+#include "commands/run/budget.h"
+#include "commands/run/run.h"
 
 namespace o2lab {
 

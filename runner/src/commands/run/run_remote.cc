@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "cli/run_remote.h"
+#include "commands/run/run_remote.h"
 
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -25,9 +25,9 @@
 #include "cli/case_requirements.h"
 #include "cli/inputs.h"
 #include "cli/prepare_run.h"
-#include "cli/report.h"
-#include "cli/resume.h"
+#include "cli/regenerate_reports.h"
 #include "cli/selection.h"
+#include "commands/run/resume.h"
 #include "disk/nbdkit_disk_path.h"
 #include "kernel/kernel_ref.h"
 #include "reproducer/reproducer_file.h"

@@ -1,12 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "cli/report.h"
+#include "cli/regenerate_reports.h"
 
 #include <fmt/format.h>
-#include <unistd.h>
 
 #include "base/error.h"
-#include "cli/command.h"
-#include "report/console_summary.h"
 #include "report/history.h"
 #include "report/html.h"
 #include "report/outcome.h"
@@ -60,19 +57,6 @@ RunResult regenerate_reports(const fs::path& dir) {
   extras.earlier_results = store_in_history(run, dir, parts);
   write_run_reports(run, parts, dir, extras);
   return run;
-}
-
-static int run_report(const fs::path& dir) {
-  const RunResult run = regenerate_reports(dir);
-  fmt::print("{}", console_summary(run, dir, ::isatty(STDOUT_FILENO) == 1));
-  return exit_code_of(run);
-}
-
-int report_command(Args& args) {
-  std::vector<std::string> runs;
-  args.add("RUN", runs, "Run directory, e.g. results/latest").required().value_count(1, 1);
-  if (!args.parse()) return 0;
-  return run_report(runs.front());
 }
 
 }  // namespace o2lab

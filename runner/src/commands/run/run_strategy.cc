@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "cli/run_strategy.h"
+#include "commands/run/run_strategy.h"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>
@@ -8,10 +8,10 @@
 
 #include "base/installed.h"
 #include "base/shell_words.h"
-#include "cli/budget.h"
 #include "cli/gtest_flags.h"
 #include "cli/last_durations.h"
 #include "cli/unpatched_hint.h"
+#include "commands/run/budget.h"
 #include "judge/case_skip.h"
 #include "report/outcome.h"
 #include "report/request_options.h"

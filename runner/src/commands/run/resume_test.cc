@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "cli/resume.h"
+#include "commands/run/resume.h"
 
 #include <gtest/gtest.h>
 

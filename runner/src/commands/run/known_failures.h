@@ -3,7 +3,7 @@
 #pragma once
 
 #include "bugs/expected_failures.h"
-#include "cli/run.h"
+#include "cli/run_arguments.h"
 #include "kernel/builds.h"
 
 namespace o2lab {

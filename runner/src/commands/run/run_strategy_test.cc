@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "cli/run_strategy.h"
+#include "commands/run/run_strategy.h"
 
 #include <gmock/gmock.h>
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "cli/remote_host.h"
-#include "cli/run.h"
+#include "cli/run_arguments.h"
 
 namespace o2lab {
 

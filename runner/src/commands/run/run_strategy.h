@@ -6,8 +6,8 @@
 #include <set>
 
 #include "bugs/expected_failures.h"
-#include "cli/resume.h"
-#include "cli/run.h"
+#include "cli/run_arguments.h"
+#include "commands/run/resume.h"
 #include "run/rounds.h"
 #include "stats/failure_rate.h"
 

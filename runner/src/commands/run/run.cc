@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // o2lab run: builds what the selected cases need, and runs them.
-#include "cli/run.h"
+#include "commands/run/run.h"
 
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -13,13 +13,13 @@
 #include "bugs/expected_failures.h"
 #include "caseapi/case_stacks.h"
 #include "cli/case_requirements.h"
-#include "cli/known_failures.h"
 #include "cli/prepare_run.h"
-#include "cli/resume.h"
-#include "cli/run_remote.h"
-#include "cli/run_strategy.h"
 #include "cli/selection.h"
 #include "cli/suite.h"
+#include "commands/run/known_failures.h"
+#include "commands/run/resume.h"
+#include "commands/run/run_remote.h"
+#include "commands/run/run_strategy.h"
 #include "report/outcome.h"
 #include "run/admission.h"
 #include "run/gtest_front.h"
@@ -41,12 +41,6 @@ bool is_run_complete(const Journal& journal) {
 }
 
 }  // namespace
-
-WorkerPool::Limits pool_limits_for(const RunArguments& options) {
-  return {.workers = parallel_worker_count(options.jobs, options.run.accel),
-          .trial_timeout = kDefaultTrialTimeout + options.suite_timeout.value_or(Duration::zero()),
-          .budget_end = options.budget_end};
-}
 
 int run_cases(const RunArguments& given, const StopFd& stop) {
   std::optional<ExternalSuite> suite;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "cli/resume.h"
+#include "commands/run/resume.h"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>
@@ -9,10 +9,10 @@
 
 #include "base/error.h"
 #include "caseapi/case_spec.h"
-#include "cli/budget.h"
 #include "cli/gtest_flags.h"
 #include "cli/inputs.h"
 #include "cli/selection.h"
+#include "commands/run/budget.h"
 #include "report/clock_offset.h"
 
 namespace o2lab {
@@ -94,16 +94,6 @@ void restore_resumed_command_line(CommandLine& line) {
     args.insert(args.begin() + 1, {"--budget", *budget});
   }
   line.resumed = {run_dir, progress.run().command, topology == kTopologyPerCase ? "" : topology};
-}
-
-std::optional<OriginalCommandLine> original_client_command() {
-  const char* value = std::getenv(kOriginalCommandVariable);
-  if (value == nullptr) return std::nullopt;
-  try {
-    return nlohmann::json::parse(value).get<OriginalCommandLine>();
-  } catch (const nlohmann::json::exception& error) {
-    fail(ErrorKind::input, "{}: {}", kOriginalCommandVariable, error.what());
-  }
 }
 
 RunRequest make_run_request(const RunArguments& options) {

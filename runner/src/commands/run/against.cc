@@ -3,12 +3,12 @@
 #include <fmt/format.h>
 
 #include "base/error.h"
-#include "cli/against_strategy.h"
 #include "cli/case_requirements.h"
 #include "cli/gtest_flags.h"
 #include "cli/prepare_run.h"
-#include "cli/run.h"
 #include "cli/selection.h"
+#include "commands/run/against_strategy.h"
+#include "commands/run/run.h"
 #include "kernel/custom_kernels.h"
 #include "run/kernel_choice.h"
 #include "run/run_trials.h"

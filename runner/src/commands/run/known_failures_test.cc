@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "cli/known_failures.h"
+#include "commands/run/known_failures.h"
 
 #include <gtest/gtest.h>
 

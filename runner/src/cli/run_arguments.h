@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The options and entry points of `o2lab run`.
+// The options of `o2lab run`, which `try` and the plans of nightly runs use too.
 #pragma once
 
 #include <map>
@@ -41,11 +41,6 @@ struct RunArguments : CaseChoice {
   std::optional<Duration> suite_timeout;  ///< --timeout for the external suite
 };
 
-int run_cases(const RunArguments& options, const StopFd& stop);
-/// Implements `o2lab run --json`.
-int run_cases_printing_json(RunArguments options, const StopFd& stop);
-/// Implements `o2lab run --against`.
-int run_against(const RunArguments& given, const StopFd& stop);
 /// Returns the number of workers and the trial timeout that the options ask for.
 WorkerPool::Limits pool_limits_for(const RunArguments& options);
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "cli/case_table.h"
+#include "commands/list/case_table.h"
 
 #include <fmt/format.h>
 

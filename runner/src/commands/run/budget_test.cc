@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "cli/budget.h"
+#include "commands/run/budget.h"
 
 #include <gmock/gmock.h>
 

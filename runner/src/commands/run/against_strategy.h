@@ -6,7 +6,7 @@
 #include <map>
 
 #include "bugs/accepted_costs.h"
-#include "cli/run.h"
+#include "cli/run_arguments.h"
 #include "run/rounds.h"
 #include "stats/finding_comparison.h"
 #include "stats/kernel_comparison.h"

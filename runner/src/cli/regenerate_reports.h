@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// `o2lab report` regenerates the reports of a stored run.
+// Regenerates the reports of a stored run, for `o2lab report` and for the results of a remote host.
 #pragma once
 
 #include "base/fd.h"

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/run.h"
+#include "cli/run_arguments.h"
 #include "run/rounds.h"
 
 namespace o2lab {

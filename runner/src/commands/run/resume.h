@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/fd.h"
-#include "cli/run.h"
+#include "cli/run_arguments.h"
 #include "report/journal.h"
 
 namespace o2lab {
@@ -17,13 +17,6 @@ namespace o2lab {
 /// and repeat count. A --budget replaces the original one. Throws ErrorKind::input if there are other
 /// arguments, or if there is nothing to resume.
 void restore_resumed_command_line(CommandLine& line);
-
-/// `o2lab run --connect` passes the user's original command to the remote o2lab in this environment variable,
-/// as JSON.
-inline constexpr const char* kOriginalCommandVariable = "O2LAB_TYPED";
-/// In the remote process of `o2lab run --connect`, returns the command that the user typed on the client
-/// host. Returns nothing if kOriginalCommandVariable is not set.
-std::optional<OriginalCommandLine> original_client_command();
 
 /// Returns the arguments, case names and kernel hashes of a run, which the journal stores for a later
 /// --resume. Throws if the run's kernel or image is not built.

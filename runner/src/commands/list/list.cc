@@ -10,11 +10,11 @@
 #include "base/valid_text.h"
 #include "caseapi/case_spec.h"
 #include "cli/case_names.h"
-#include "cli/case_table.h"
 #include "cli/cases_option.h"
 #include "cli/command.h"
 #include "cli/last_durations.h"
 #include "cli/selection.h"
+#include "commands/list/case_table.h"
 #include "help/help_formats.h"
 
 namespace o2lab {

@@ -1,0 +1,15 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The entry points of `o2lab run`.
+#pragma once
+
+#include "cli/run_arguments.h"
+
+namespace o2lab {
+
+int run_cases(const RunArguments& options, const StopFd& stop);
+/// Implements `o2lab run --json`.
+int run_cases_printing_json(RunArguments options, const StopFd& stop);
+/// Implements `o2lab run --against`.
+int run_against(const RunArguments& given, const StopFd& stop);
+
+}  // namespace o2lab
