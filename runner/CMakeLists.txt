@@ -16,6 +16,7 @@ set(CMAKE_CXX_FLAGS_DEBUG "-O0 -g1")
 option(O2LAB_SANITIZE "AddressSanitizer and UndefinedBehaviorSanitizer" OFF)
 option(O2LAB_PCH "Precompile the headers that take longest (nlohmann/json, fmt, GoogleTest); off for tools that cannot read them, such as clang-tidy" ON)
 option(O2LAB_TOGETHER "Compile the files of a folder as one; off for tools that look at single files" ON)
+set(O2LAB_UNIT_DIRS "" CACHE STRING "Directories of src/ that are compiled file by file, and whose tests make up o2lab_unit")
 add_compile_options(-Wall -Wextra -Wpedantic -Wshadow -Wconversion $<$<COMPILE_LANGUAGE:CXX>:-Wnon-virtual-dtor>
                     $<$<COMPILE_LANGUAGE:CXX>:-Woverloaded-virtual>)
 # A newer compiler than Debian 12 has may warn of more, which must not keep its user from building.
@@ -31,6 +32,11 @@ else()
 endif()
 add_subdirectory(nbdkit)
 add_subdirectory(qemu-clock)
+# GNU ld takes several times as long, which every edit would pay for.
+find_program(LLD ld.lld)
+if(LLD)
+  add_link_options(-fuse-ld=lld)
+endif()
 if(O2LAB_SANITIZE)
   add_compile_options(-fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer)
   add_link_options(-fsanitize=address,undefined)
@@ -51,6 +57,11 @@ set(TESTS ${SOURCES})
 list(FILTER TESTS INCLUDE REGEX "_test\\.cc$")
 list(FILTER SOURCES EXCLUDE REGEX "(_test|/main)\\.cc$")
 file(GLOB_RECURSE CASES CONFIGURE_DEPENDS ${CHECKOUT}/cases/*.cc)
+list(JOIN O2LAB_UNIT_DIRS "|" unit_dirs)
+set(IN_UNIT_DIRS "runner/src/(${unit_dirs})/")
+set(UNIT_TESTS ${TESTS})
+list(FILTER UNIT_TESTS INCLUDE REGEX ${IN_UNIT_DIRS})
+list(FILTER TESTS EXCLUDE REGEX ${IN_UNIT_DIRS})
 
 set(O2LAB_PACKAGES "" CACHE STRING "Debian packages that a lab needs to run, for the bundles it leaves")
 set_source_files_properties(src/worker/bundle_script.cc PROPERTIES COMPILE_DEFINITIONS "O2LAB_PACKAGES=\"${O2LAB_PACKAGES}\"")
@@ -87,7 +98,7 @@ function(o2lab_together list)
     get_source_file_property(definitions ${source} COMPILE_DEFINITIONS)
     get_source_file_property(options ${source} COMPILE_OPTIONS)
     cmake_path(RELATIVE_PATH source BASE_DIRECTORY ${CHECKOUT} OUTPUT_VARIABLE path)
-    if(NOT O2LAB_TOGETHER OR definitions OR options OR path MATCHES "^cases/[^/]+$")
+    if(NOT O2LAB_TOGETHER OR definitions OR options OR path MATCHES "^cases/[^/]+$" OR path MATCHES ${IN_UNIT_DIRS})
       list(APPEND alone ${source})
       continue()
     endif()
@@ -134,15 +145,16 @@ target_include_directories(o2lab_busy PRIVATE src ${CHECKOUT})
 target_link_libraries(o2lab_busy PRIVATE fmt::fmt nlohmann_json::nlohmann_json PkgConfig::LIBS Threads::Threads)
 
 include(forwarders.cmake)
-add_library(o2lab_core STATIC ${SOURCES} $<TARGET_OBJECTS:o2lab_busy>)
+include(commit.cmake)
+add_library(o2lab_core OBJECT ${SOURCES})
+target_sources(o2lab_core INTERFACE $<TARGET_OBJECTS:o2lab_busy> $<TARGET_OBJECTS:o2lab_commit>)
 target_include_directories(o2lab_core PUBLIC src ${CHECKOUT} ${CHECKOUT}/cases ${FORWARDERS} ${FORWARDERS}/cases/bugs)
 target_link_libraries(o2lab_core PUBLIC fmt::fmt nlohmann_json::nlohmann_json CLI11::CLI11 PkgConfig::LIBS GTest::gtest
                                         Threads::Threads)
 
-# The cases register themselves with GoogleTest, so they are objects of the program, not of a library that the linker may thin out.
 add_executable(o2lab src/main.cc ${CASES})
-# All of the library, and exported: cases of one's own are loaded into the program (src/caseapi/case_library.h).
-target_link_libraries(o2lab PRIVATE $<LINK_LIBRARY:WHOLE_ARCHIVE,o2lab_core>)
+target_link_libraries(o2lab PRIVATE o2lab_core)
+# All symbols are exported, because users' cases are loaded into the program (src/caseapi/case_library.h).
 # Not ENABLE_EXPORTS: its definition would keep ccache from serving what was compiled without it.
 target_link_options(o2lab PRIVATE -rdynamic)
 add_dependencies(o2lab o2lab_filter o2lab_qemu_clock)
@@ -150,6 +162,16 @@ add_dependencies(o2lab o2lab_filter o2lab_qemu_clock)
 add_executable(o2lab_test ${TESTS})
 target_link_libraries(o2lab_test PRIVATE o2lab_core GTest::gmock GTest::gtest_main)
 add_dependencies(o2lab_test o2lab_filter o2lab_qemu_clock o2work)
+
+# `make unit DIR=…`: a program with only the tests of these directories.
+if(UNIT_TESTS)
+  add_library(o2lab_unit_tests OBJECT ${UNIT_TESTS})
+  target_link_libraries(o2lab_unit_tests PUBLIC GTest::gmock GTest::gtest_main PRIVATE o2lab_core)
+  target_link_libraries(o2lab_test PRIVATE o2lab_unit_tests)
+  add_executable(o2lab_unit EXCLUDE_FROM_ALL)
+  target_link_libraries(o2lab_unit PRIVATE o2lab_core o2lab_unit_tests)
+  add_dependencies(o2lab_unit o2lab_filter o2lab_qemu_clock o2work)
+endif()
 
 # The tests of the fuzzer run its executor on the file system of the host.
 file(GLOB WORKLOAD CONFIGURE_DEPENDS ${CHECKOUT}/images/workload/*.c)
@@ -170,6 +192,9 @@ if(O2LAB_PCH)
   endif()
   target_precompile_headers(o2lab_test REUSE_FROM o2lab_core)
   target_precompile_headers(o2lab REUSE_FROM o2lab_core)
+  if(UNIT_TESTS)
+    target_precompile_headers(o2lab_unit_tests REUSE_FROM o2lab_core)
+  endif()
 endif()
 
 # An installed program: PREFIX/bin/o2lab, a link to lib/o2lab/o2lab, and what it reads in share/o2lab (src/base/installed.h).

@@ -4,8 +4,12 @@
 
 namespace o2lab {
 
-/// `o2lab --version` prints it and run.json stores it. tests/scripts/help_test.sh checks that the changelogs of the
-/// three Debian packages have the same version.
-inline constexpr const char* kVersion = "0.1";
+/// `o2lab --version` prints it and run.json stores it. tests/scripts/help_test.sh checks that the changelogs
+/// of the three Debian packages have the same version.
+inline constexpr const char* kVersion = "0.2";
+
+/// The git commit from which the program was built, with "-dirty" if tracked files were modified. It is
+/// "unknown" if the source was not a git checkout.
+extern const char* const kCommit;
 
 }  // namespace o2lab

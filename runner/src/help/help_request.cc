@@ -17,7 +17,7 @@ std::optional<int> print_requested_help(const std::vector<std::string>& words,
   };
   if (!words.empty() &&
       (words.front() == "--version" || words.front() == "-V" || words.front() == "version")) {
-    fmt::print("o2lab {}\n", kVersion);
+    fmt::print("o2lab {} (commit {})\n", kVersion, kCommit);
     return 0;
   }
   if (!words.empty() && !asks_for_help(words.front())) return std::nullopt;

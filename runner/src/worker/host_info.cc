@@ -32,6 +32,7 @@ std::map<std::string, std::string> host_info() {
   ::uname(&name);
   return {{"name", name.nodename},
           {"o2lab", kVersion},
+          {"o2lab_commit", kCommit},
           {"kernel", name.release},
           {"os", read_key_from_file("/etc/os-release", "PRETTY_NAME", '=')},
           {"cpu", read_key_from_file("/proc/cpuinfo", "model name", ':')},

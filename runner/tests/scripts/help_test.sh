@@ -13,8 +13,10 @@ version=$(lab --version)
 check 'the command version is the same as --version' test "$(lab version)" = "$version"
 for package in runner/package/o2lab kernel-config/dkms images/agent; do
   check "$package has the version of the program" \
-    test "o2lab $(sed -nE '1s/.*\((.*)\).*/\1/p' "$repository/$package/debian/changelog")" = "$version"
+    test "o2lab $(sed -nE '1s/.*\((.*)\).*/\1/p' "$repository/$package/debian/changelog")" = "${version% (*}"
 done
+commit=$(git --git-dir="$repository/.git" rev-parse --short=12 HEAD 2>/dev/null) || commit=unknown
+check '--version names the commit of the checkout' grep -qE " \\(commit $commit(-dirty)?\\)\$" <<<"$version"
 
 lab --help >"$tmp/help"
 code=0
