@@ -30,6 +30,7 @@ void CaseRecord::reset() {
   warnings_.clear();
   measured_intervals_.clear();
   metrics_.clear();
+  known_bugs_.clear();
   fault_schedule_.reset();
   expected_reports_.clear();
   kernel_reports_.clear();
@@ -95,6 +96,11 @@ void CaseRecord::fail(FailureClass failure, Finding finding) {
 void CaseRecord::warn(Finding warning) {
   const std::lock_guard lock(mutex_);
   warnings_.push_back(std::move(warning));
+}
+
+void CaseRecord::note_known_bug(const std::string& id, const std::string& effect) {
+  const std::lock_guard lock(mutex_);
+  known_bugs_[id] = effect;
 }
 
 void CaseRecord::interval(Interval interval) {
@@ -301,6 +307,7 @@ void CaseRecord::copy_to(CaseResult& result) const {
   result.messages = messages_;
   if (interrupted_by_user_) result.messages = {{"interrupted", "", 0}};
   result.warnings = warnings_;
+  result.known_bugs = known_bugs_;
   result.intervals = measured_intervals_;
   for (const auto& [key, value] : metrics_) result.add_metric(key, value);
   result.kernel_reports = kernel_reports_;

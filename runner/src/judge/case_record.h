@@ -40,6 +40,8 @@ class CaseRecord {
   void fail_for_kernel_report(int node, TimePoint at, const std::string& title);
   /// Records a warning, which appears in CaseResult::warnings and does not change the verdict.
   void warn(Finding warning);
+  /// Adds an entry to CaseResult::known_bugs.
+  void note_known_bug(const std::string& id, const std::string& effect);
   void interval(Interval interval);
   /// Records a metric for the result of the case; see CaseResult::add_metric().
   void add_metric(const std::string& key, double value);
@@ -113,6 +115,7 @@ class CaseRecord {
   std::vector<Finding> messages_, warnings_;
   std::vector<Interval> measured_intervals_;
   std::map<std::string, double> metrics_;
+  std::map<std::string, std::string> known_bugs_;
   std::optional<Schedule> fault_schedule_;
   std::vector<ExpectedReport> expected_reports_;
   std::vector<CaseKernelReport> kernel_reports_;

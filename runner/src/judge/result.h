@@ -172,7 +172,7 @@ struct CaseResult {
   std::string dir;
   std::vector<Artefact> artefacts;
   std::string console_tail;  ///< last few kB of the most relevant node's console
-  std::string expected;      ///< reason and link from cases/expected.toml if the case is expected to fail
+  std::string expected;      ///< the reason and a link, if the case is expected to fail
   /// True if the case passed although it is listed as an expected failure. The verdict is then `fail`.
   bool unexpected_pass = false;
   std::map<std::string, double> facts = {};  ///< additional metrics by name, see add_metric()
@@ -180,6 +180,8 @@ struct CaseResult {
   /// results of older releases.
   std::string kernel_description = {};
   std::vector<Finding> warnings = {};  ///< likely mistakes in the case; they do not change the verdict
+  /// How known bugs have affected the case, by the ID of the bug. The values are in judge/bug_effects.h.
+  std::map<std::string, std::string> known_bugs = {};
   bool operator==(const CaseResult&) const = default;
 
   /// Stores a metric in results.json, verdict.json and junit.xml. A row in report/columns.cc adds it to the

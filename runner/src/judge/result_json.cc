@@ -171,6 +171,7 @@ void to_json(json& out, const CaseResult& c) {
   if (!c.retried_reports.empty()) out["retried_reports"] = c.retried_reports;
   if (!c.facts.empty()) out["facts"] = c.facts;
   if (!c.warnings.empty()) out["warnings"] = c.warnings;
+  if (!c.known_bugs.empty()) out["known_bugs"] = c.known_bugs;
   if (c.cluster) out["cluster"] = *c.cluster;
   if (!c.kernel_description.empty()) out["kernel_description"] = c.kernel_description;
   if (c.host_time != Duration::zero()) out["host_time_ns"] = c.host_time.count();
@@ -212,6 +213,7 @@ void from_json(const json& in, CaseResult& c) {
   c.audits = in.value("audits", std::vector<AuditResult>{});
   c.facts = in.value("facts", std::map<std::string, double>{});
   c.warnings = in.value("warnings", std::vector<Finding>{});
+  c.known_bugs = in.value("known_bugs", std::map<std::string, std::string>{});
   c.dir = in.value("dir", "");
   c.artefacts = in.at("artefacts").get<std::vector<Artefact>>();
   c.console_tail = in.value("console_tail", "");
