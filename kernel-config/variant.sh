@@ -3,7 +3,8 @@
 # Builds a variant of a kernel flavour with other modules, for example for nodes that run a different kernel than the rest.
 # Usage: variant.sh FLAVOUR@NAME
 # NAME is the last part of the series to apply, `fixes` for only the fixes, `none` for the unpatched source, or the name of a
-# patch in planted/ (without .patch) to apply after the series. See build.sh for the environment variables.
+# patch in planted/ (without .patch) to apply after the series. none-PATCH applies such a patch to the unpatched source.
+# See build.sh for the environment variables.
 set -euo pipefail
 
 unset CDPATH
@@ -16,6 +17,8 @@ if version_of_debian_kernel_name "${1%%@*}" >/dev/null; then die 2 "$1: Debian's
 if [[ -f $here/planted/$name.patch ]]; then
   export PATCHES=$here/planted/$name.patch
   unset SERIES_END
+elif [[ -f $here/planted/${name#none-}.patch ]]; then
+  export PATCHES=$here/planted/${name#none-}.patch SERIES_END=none
 else
   export SERIES_END=$name
 fi

@@ -17,9 +17,10 @@ bool is_debian_stock(const KernelBuild& build) {
 bool is_known_variant(const fs::path& repository, const std::string& variant) {
   // Each patch of a series without headings is a part with a four-digit name.
   static const Pattern always_known(R"(none|fixes|[0-9]{4})");
+  const std::string defect = variant.starts_with("none-") ? variant.substr(variant.find('-') + 1) : variant;
   std::error_code error;
   return always_known.match_whole(variant) ||
-         fs::exists(repository / "kernel-config/planted" / (variant + ".patch"), error) ||
+         fs::exists(repository / "kernel-config/planted" / (defect + ".patch"), error) ||
          contains(read_file_or_empty(repository / "kernel-config/patches/series"),
                   fmt::format("\n# part {}:", variant));
 }
