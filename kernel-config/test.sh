@@ -38,6 +38,8 @@ unset SERIES FIXES
 . "$here/test/prefixes.sh"
 # shellcheck source=test/series.sh
 . "$here/test/series.sh"
+# shellcheck source=test/patches_on_top.sh
+. "$here/test/patches_on_top.sh"
 # shellcheck source=test/modules.sh
 . "$here/test/modules.sh"
 # shellcheck source=test/fixes.sh

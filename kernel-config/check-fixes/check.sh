@@ -13,6 +13,8 @@ for library in lib/{common,debian,series,fixes} check-fixes/{record,model,runs};
 done
 # The kernels must have the repository's patches, whatever the user builds otherwise.
 unset KERNEL KERNEL_SRC KERNEL_LINK SERIES SERIES_END FIXES WITHOUT PATCHES "${!GTEST_@}"
+# A bug proves a fix only on a kernel that lacks no other fix than those in its bug.toml.
+export WITHOUT_EXACTLY=yes
 
 usage() {
   cat <<'TEXT'

@@ -8,7 +8,7 @@
 fixes_load() {
   local list=$here/fixes/series name words word found
   fixes=() fixes_end=0
-  declare -gA fix_needs=() fix_uses=()
+  declare -gA fix_needs=() fix_uses=() fixes_omitted_with=()
   [[ ${FIXES:-all} =~ ^(all|none)$ ]] || die 2 "FIXES=$FIXES: invalid value: use all or none"
   if [[ $series_file == none || ${FIXES:-} == none || ! -f $list ]]; then return; fi
   # If the user's series file itself lists a patch from fixes/, no further fixes are added.
@@ -22,7 +22,8 @@ fixes_load() {
         since=*) if (($(version_number "$source_base") < $(version_number "${word#*=}"))); then found=; fi ;;
         needs=*) fix_needs[$name]=${word#*=} ;;
         uses=*) fix_uses[$name]=${word#*=} ;;
-        *) die 2 "$list: $name: unknown attribute $word: use since=, needs= or uses=" ;;
+        omitted_with=*) fixes_omitted_with[${word#*=}]+=" ${name%%-*}" ;;
+        *) die 2 "$list: $name: unknown attribute $word: use since=, needs=, uses= or omitted_with=" ;;
       esac
     done
     if [[ -n $found ]]; then fixes+=("$found"); fi
@@ -137,17 +138,29 @@ patch_applies() { patch --dry-run -p1 -F0 -f -s -d "$2" -i "$1" "${@:3}" </dev/n
 
 apply_if_clean() { patch_applies "$1" "$2" && patch -p1 -F0 -f -s --no-backup-if-mismatch -d "$2" -i "$1" </dev/null >/dev/null; } # PATCH DIR
 
-# fixes_remove: removes these fixes from patches[].
+# fixes_remove: removes these fixes from patches[], and sets omitted_fixes[] to the numbers of all removed fixes. A number also
+# stands for the fixes that name it in omitted_with=, unless the caller chooses among those itself or WITHOUT_EXACTLY is set.
 fixes_remove() { # NUMBER...
-  local number i
+  local number others other
+  omitted_fixes=()
   for number; do
-    for i in "${!patches[@]}"; do
-      if ((i < fixes_end)) && [[ $(fix_number "${patches[i]}") == "$number" ]]; then
-        unset 'patches[i]'
-        continue 2
-      fi
-    done
-    die 2 "WITHOUT=$number: no such fix is applied to Linux $source_version: see $here/fixes/series"
+    remove_one_fix "$number" || die 2 "WITHOUT=$number: no such fix is applied to Linux $source_version: see $here/fixes/series"
+    others=${fixes_omitted_with[$number]:-}
+    others=${others# }
+    if [[ -z $others || -n ${WITHOUT_EXACTLY:-} || " $* " =~ \ (${others// /|})\  ]]; then continue; fi
+    for other in $others; do remove_one_fix "$other" || true; done
   done
   patches=("${patches[@]}")
+}
+
+remove_one_fix() { # NUMBER
+  local i
+  for i in "${!patches[@]}"; do
+    if ((i < fixes_end)) && [[ ${patches[i]##*/} == "$1"-* ]]; then
+      unset 'patches[i]'
+      omitted_fixes+=("$1")
+      return
+    fi
+  done
+  return 1
 }

@@ -87,7 +87,7 @@ print_build_json() { # DIR
   jq -n --arg flavour "$flavour" --arg hash "$hash" --arg release "$release" \
     --arg kind "$source_kind" --arg path "$source_path" --arg base "$source_base" --arg version "$source_version" \
     --argjson memory_mib "$(min_memory_mib)" --arg recorded "$recorded_version" --arg series "$series_file" --arg compiler "$compiler" \
-    --slurpfile patch_list <(patches_json) --arg without "${WITHOUT:-}" --arg not_built "${not_built:-}" --arg deferred "$deferred_dir" \
+    --slurpfile patch_list <(patches_json) --arg without "${omitted_fixes[*]:-}" --arg not_built "${not_built:-}" --arg deferred "$deferred_dir" \
     --argjson parts "$(list_fully_applied_parts | jq -R . | jq -s .)" \
     --argjson found_parts "$(parts_in_source "$src" | jq -R . | jq -s .)" \
     --argjson missing_fixes "$(list_missing_fixes | jq -R . | jq -s .)" \

@@ -23,6 +23,20 @@ expect_patches() { # LINK NAMES
   expect_same "patches of $1" "$(jq -r '[.patches[].name | rtrimstr(".patch")] | join(" ")' "$repo/build/kernel/$1/build.json")" "$2"
 }
 
+test_old_number_omits_all_parts_of_a_fix() {
+  new_repo old_number_omits_all_parts_of_a_fix
+  two_fixes omitted_with=01
+  add_fix 03-c.patch 30 omitted_with=01
+  add_fix 04-d.patch 38 'omitted_with=01 since=6.12'
+  run_mode --modules KERNEL_SRC="$tree" KERNEL_LINK=x WITHOUT=01
+  expect_patches x 0001-twenty
+  expect_same 'omitted fixes' "$(jq -c .without "$repo/build/kernel/x/build.json")" '["01","02","03"]'
+  run_mode --modules KERNEL_SRC="$tree" KERNEL_LINK=x WITHOUT='01 03'
+  expect_patches x '02-b 0001-twenty'
+  run_mode --modules KERNEL_SRC="$tree" KERNEL_LINK=x WITHOUT=01 WITHOUT_EXACTLY=yes
+  expect_patches x '02-b 03-c 0001-twenty'
+}
+
 test_fixes_come_first() {
   new_repo fixes_come_first
   two_fixes
