@@ -11,23 +11,24 @@ trap 'rm -rf "$work"' EXIT
 # shellcheck source=images/expect.sh
 . "$here/expect.sh"
 
-build() { # OUTPUT SOURCE...
-  local output=$1
-  shift
-  cc -std=gnu17 -D_GNU_SOURCE -g -O1 -fsanitize=address,undefined -fno-sanitize-recover=all -Wall -Wextra -Wshadow -Wconversion \
-    -Werror -o "$output" "$@"
-}
+compiler=(cc -std=gnu17 -D_GNU_SOURCE -g -O1 '-fsanitize=address,undefined' -fno-sanitize-recover=all -Wall -Wextra -Wshadow -Wconversion -Werror)
+if command -v ccache >/dev/null; then compiler=(ccache "${compiler[@]}"); fi
 
-# Builds each *_test.c in DIRECTORY with the directory's sources and runs it. Each program counts as one test.
+# Compiles the sources of DIRECTORY, and runs each *_test.c as one test. Sets objects[] to the objects that have no main().
 unit_tests() { # DIRECTORY
-  local dir=$1 test sources name
-  mapfile -t sources < <(find "$dir" -name '*.c' ! -name '*_test.c' ! -name main.c)
-  for test in "$dir"/*_test.c; do
-    name=$(basename "$test" .c)
-    build "$work/$name" "$test" "${sources[@]}"
-    local arguments=()
-    [ "$name" = hostkey_test ] && arguments=("${keys[@]}")
-    expect 0 '' "$work/$name" "${arguments[@]}"
+  local source object test arguments
+  objects=()
+  mkdir "$work/$1"
+  for source in "$here/$1"/*.c; do
+    object=$work/$1/${source##*/}.o
+    "${compiler[@]}" -c -o "$object" "$source"
+    [[ $source == *_test.c || $source == */main.c ]] || objects+=("$object")
+  done
+  for object in "$work/$1"/*_test.c.o; do
+    test=${object%.c.o} arguments=()
+    "${compiler[@]}" -o "$test" "$object" "${objects[@]}"
+    if [[ $test == */hostkey_test ]]; then arguments=("${keys[@]}"); fi
+    expect 0 '' "$test" "${arguments[@]}"
   done
 }
 
@@ -40,11 +41,10 @@ if [ -x $converter ] && command -v ssh-keygen >/dev/null; then
   $converter openssh dropbear "$work/plain" "$work/converted" 2>/dev/null
   keys=("$work/plain" "$work/converted" "$work/locked" "$work/ecdsa")
 fi
-unit_tests "$here/init"
-unit_tests "$here/workload"
+unit_tests init
+unit_tests workload
 
-mapfile -t sources < <(find "$here/workload" -name '*.c' ! -name '*_test.c')
-build "$work/o2work" "${sources[@]}"
+"${compiler[@]}" -o "$work/o2work" "$work/workload/main.c.o" "${objects[@]}"
 o2work=$work/o2work
 expect 0 'usage: o2work' "$o2work" --help
 expect 2 'usage: o2work' "$o2work"
