@@ -76,7 +76,7 @@ fi
 cases_step=('the cases' "$limit" INT "$o2lab" run --kernel "$kernel" --jobs "$jobs" "${options[@]}" "$@" "${stack_cases[@]}")
 is_full_ci_run || exec_step "${cases_step[@]}"
 
-run_step "${cases_step[@]}"
-O2LAB=$root/$o2lab run_step 'robustness tests' 2000 TERM runner/tests/nodes/robust_test.sh
-ninja -C build/runner --quiet releases
-O2LAB_MINIMAL=yes exec_step 'cases of earlier releases' 600 TERM runner/tests/scripts/promises_test.sh --kernel "$kernel" Heartbeat.RegionOnDiskNamesTheMountedNodes
+code=0
+run_step "${cases_step[@]}" || code=$?
+run_step 'the tests on nodes' 4000 TERM lab/make/ctest.sh nodes '' || code=$?
+exit "$code"

@@ -136,17 +136,15 @@ run_one_planted_defect() {
 
 run_planted() { run_each_item run_one_planted_defect; }
 
-list_tools() { printf 'item %s\n' debugging emulated-kvm sanitizers; }
+list_tools() { "$repository/lab/make/ctest.sh" --list | jq -r 'select(.labels == ["nightly"]) | "item \(.name)"'; }
 
 run_one_tool_test() {
-  case $1 in
-    debugging) if command -v gdb >/dev/null; then run_script "$root/runner/tests/nodes/debug_test.sh" "$kernel"; else skip_reason='needs gdb'; fi ;;
-    emulated-kvm) if ((EUID == 0)); then run_script "$root/runner/tests/nodes/kvm_test.sh" "$kernel"; else skip_reason='needs root'; fi ;;
-    sanitizers)
-      run_script make -C "$repository" sanitizer-test
-      # make exits with 2 for any failure.
-      if ((code == 2)); then code=1; fi
-      ;;
+  local command
+  mapfile -t command < <("$repository/lab/make/ctest.sh" --list | jq -r --arg name "$1" 'select(.name == $name).command[]')
+  run_script env -C "$root" KERNEL="$kernel" "${command[@]}"
+  case $code in
+    77) skip_reason=$(tail -n 1 "$log") ;;
+    2) code=1 ;; # make exits with 2 for any failure
   esac
 }
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Tests the precompiled headers (pch.cmake) and the test totals that CI prints. Needs no VM and takes a few seconds.
+# Tests the precompiled headers (pch.cmake) and the totals of kernel-config/test.sh. Needs no VM and takes a few seconds.
 set -euo pipefail
 
 # shellcheck source=runner/tests/lib/lib.sh
@@ -50,19 +50,6 @@ for compiler in clang++ g++; do
   check "$compiler: an unchanged precompiled header is not rebuilt" compiles_nothing
 done
 
-# In this fake checkout, make only prints the prepared logs.
-mkdir -p "$tmp/tree/"{.ci,lab/make}
-cp "$repository/.ci/run" "$tmp/tree/.ci/"
-cp "$repository/lab/make/totals.awk" "$tmp/tree/lab/make/"
-printf '.PHONY: test lab-test\ntest lab-test:\n\t@cat $@.log\n' >"$tmp/tree/Makefile"
-gtest_log() { printf '[==========] 10 tests from 2 test suites ran. (5 ms total)\n[  PASSED  ] %d tests.\n[  SKIPPED ] 1 test.\n' "$1"; }
-{
-  echo '3 passed, 0 failed'
-  echo '# unit tests of the membership agent' && gtest_log 9
-  echo '# unit tests of o2lab' && gtest_log 7
-} >"$tmp/tree/test.log"
-{ gtest_log 9 && echo '9 passed, 0 failed, 1 skipped'; } >"$tmp/tree/lab-test.log"
-check '.ci/run counts each test once' test "$(env -u MAKEFLAGS -u MAKELEVEL "$tmp/tree/.ci/run" | tail -n1)" = '28 passed, 2 failed, 3 skipped'
 check 'kernel-config/test.sh counts tests, not their assertions' \
   test "$("$repository/kernel-config/test.sh" every_patch_is_listed)" = '1 passed, 0 failed, 0 skipped'
 

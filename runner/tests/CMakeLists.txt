@@ -1,0 +1,79 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# The list of all tests of o2lab, for CTest. lab/make/ctest.sh configures and runs it. The label says who runs a test:
+#   unit, scripts   `make test`
+#   lint            `make test` in this project's CI
+#   nodes           `make lab-test` in this project's CI, after the cases
+#   nightly         the nightly configuration `tools`; with the second label itemized, another configuration runs the test in parts
+cmake_minimum_required(VERSION 3.25)
+project(o2lab_tests LANGUAGES NONE)
+enable_testing()
+cmake_path(SET CHECKOUT NORMALIZE ${CMAKE_SOURCE_DIR}/../..)
+
+# o2lab_test(NAME LABELS LIMIT COMMAND… [AFTER TEST] [NEEDS root|PROGRAM…] [SIGNAL NAME])
+# The command runs at the top of the checkout, and gets SIGNAL after LIMIT seconds. CTest's own timeout would leave it no time to
+# clean up. Tests with a long limit start first. A test is skipped if the host lacks what it NEEDS.
+function(o2lab_test name labels limit)
+  cmake_parse_arguments(PARSE_ARGV 3 arg "" "AFTER;SIGNAL" NEEDS)
+  if(NOT arg_SIGNAL)
+    set(arg_SIGNAL TERM)
+  endif()
+  if(arg_NEEDS)
+    list(PREPEND arg_UNPARSED_ARGUMENTS runner/tests/lib/needs.sh ${arg_NEEDS} --)
+  endif()
+  add_test(NAME ${name} WORKING_DIRECTORY ${CHECKOUT}
+           COMMAND ${CHECKOUT}lab/make/part.sh ${name} ${limit} ${arg_SIGNAL} ${arg_UNPARSED_ARGUMENTS})
+  set_tests_properties(${name} PROPERTIES LABELS "${labels}" COST ${limit} SKIP_RETURN_CODE 77 FIXTURES_SETUP ${name}
+                       FIXTURES_REQUIRED "${arg_AFTER}")
+  if(labels MATCHES "nodes|nightly")
+    set_tests_properties(${name} PROPERTIES RUN_SERIAL ON)
+  endif()
+endfunction()
+
+o2lab_test(lint lint 2400 make lint)
+
+o2lab_test(compile-runner-tests unit 2400 ninja -C build/runner --quiet o2lab_test)
+o2lab_test(runner-unit unit 1200 build/runner/o2lab_test --gtest_brief=1 AFTER compile-runner-tests SIGNAL ABRT)
+o2lab_test(compile-agent-tests unit 1800 lab/make/build-agent-tests.sh)
+o2lab_test(agent-unit unit 600 build/agent/o2member_test --gtest_brief=1 AFTER compile-agent-tests SIGNAL ABRT)
+o2lab_test(guest-programs unit 600 images/test.sh)
+
+o2lab_test(kernel-scripts scripts 2400 kernel-config/test.sh)
+o2lab_test(layers scripts 300 images/layer/layer_test.sh)
+o2lab_test(agent-cli scripts 300 env O2MEMBER=${CHECKOUT}build/agent/o2member images/agent/test/cli_test.sh AFTER compile-agent-tests)
+o2lab_test(cli scripts 900 runner/tests/scripts/cli_test.sh)
+o2lab_test(help scripts 300 runner/tests/scripts/help_test.sh)
+o2lab_test(docs scripts 600 runner/tests/scripts/docs_test.sh)
+o2lab_test(selection scripts 300 runner/tests/scripts/selection_test.sh)
+o2lab_test(helper-scripts scripts 300 runner/tests/scripts/scripts_test.sh)
+o2lab_test(nightly-launcher scripts 900 runner/tests/scripts/nightly_test.sh)
+o2lab_test(host-checks scripts 300 runner/tests/scripts/host_checks_test.sh)
+o2lab_test(build-system scripts 300 runner/tests/scripts/build_test.sh)
+o2lab_test(test-list scripts 300 runner/tests/scripts/ctest_test.sh)
+o2lab_test(unfinished-runs scripts 300 runner/tests/scripts/unfinished_test.sh)
+o2lab_test(report-layout scripts 600 runner/tests/scripts/browser_test.sh --optional NEEDS chromium)
+o2lab_test(installed scripts 600 runner/tests/scripts/installed_test.sh)
+o2lab_test(compile-releases scripts 1200 ninja -C build/runner --quiet releases)
+o2lab_test(releases scripts 600 runner/tests/scripts/promises_test.sh AFTER compile-releases)
+# Two ninja processes must not work in one build directory.
+set_tests_properties(compile-runner-tests compile-releases PROPERTIES RESOURCE_LOCK build/runner)
+
+o2lab_test(robustness nodes 2000 runner/tests/nodes/robust_test.sh)
+o2lab_test(releases-on-nodes nodes 900 env O2LAB_MINIMAL=yes runner/tests/scripts/promises_test.sh
+           Heartbeat.RegionOnDiskNamesTheMountedNodes AFTER compile-releases)
+
+# A nightly run starts these in a directory with its own builds. Tests that need git or the Makefile name the checkout.
+o2lab_test(debugging nightly 1800 runner/tests/nodes/debug_test.sh NEEDS gdb)
+o2lab_test(reproducers nightly 1800 runner/tests/nodes/reproducer_test.sh)
+o2lab_test(try nightly 3600 runner/tests/nodes/try_test.sh)
+o2lab_test(nightly-report nightly 3600 runner/tests/nodes/morning_test.sh)
+o2lab_test(ci-steps nightly 3600 ${CHECKOUT}lab/ci/test.sh)
+o2lab_test(patch-style nightly 3600 kernel-config/gates.sh)
+o2lab_test(sanitizers nightly 7200 make -C ${CHECKOUT} sanitizer-test)
+o2lab_test(container nightly 7200 ${CHECKOUT}runner/tests/nodes/container_test.sh NEEDS podman|docker)
+o2lab_test(emulated-kvm nightly 7200 runner/tests/nodes/kvm_test.sh NEEDS root)
+o2lab_test(slurm nightly 3600 lab/nightly/test.sh NEEDS root slurmctld slurmd munged)
+o2lab_test(slurm-time-limit nightly 900 lab/nightly/limit_test.sh NEEDS root slurmctld slurmd munged)
+foreach(release bookworm trixie)
+  o2lab_test(fresh-${release} nightly 10800 env CASES=Heartbeat ${CHECKOUT}runner/tests/nodes/hosts_test.sh ${release} NEEDS root)
+endforeach()
+o2lab_test(planted-defects "nightly;itemized" 14400 runner/tests/nodes/planted_test.sh NEEDS chromium)
