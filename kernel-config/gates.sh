@@ -30,6 +30,9 @@ report_check() { # TEXT FILE: the check has passed if FILE is empty
   fi
 }
 
+# Accepted remarks, by fix. 0084 tests a mode bit by name, as the VFS does. Aligning the arguments in 0085 would exceed 80 columns.
+declare -A accepted_remarks=([0084]=SYMBOLIC_PERMS [0085]=PARENTHESIS_ALIGNMENT)
+
 # Prints the complaints of checkpatch. The patch that only moves code is skipped. Three checks are ignored: FILE_PATH_CHANGES,
 # because one patch updates MAINTAINERS for all new files; UNKNOWN_COMMIT_ID, because the source has no git history; and
 # MISSING_FIXES_TAG, because `make posting` lists those patches. Older versions of checkpatch do not know the Assisted-by tag.
@@ -38,8 +41,8 @@ run_checkpatch() {
   for patch in "${patches[@]}"; do
     if [[ $patch == *-move-the-heartbeat-core-* ]]; then continue; fi
     # The patch is passed on standard input, because checkpatch treats a file that git tracks as source code.
-    perl "$pristine/scripts/checkpatch.pl" --no-tree --strict --terse --show-types --ignore FILE_PATH_CHANGES,UNKNOWN_COMMIT_ID,MISSING_FIXES_TAG - \
-      < <(sed '/^Assisted-by: /d' "$patch") |
+    perl "$pristine/scripts/checkpatch.pl" --no-tree --strict --terse --show-types --ignore FILE_PATH_CHANGES,UNKNOWN_COMMIT_ID,MISSING_FIXES_TAG \
+      --ignore "${accepted_remarks[$(fix_number "$patch")]:-}" - < <(sed '/^Assisted-by: /d' "$patch") |
       grep -E '^-?:?[0-9]*:? ?.*(ERROR|WARNING|CHECK):' | sed "s,^,${patch##*/}:," || true
   done
 }
