@@ -139,9 +139,9 @@ run_planted() { run_each_item run_one_planted_defect; }
 list_tools() { "$repository/lab/make/ctest.sh" --list | jq -r 'select(.labels == ["nightly"]) | "item \(.name)"'; }
 
 run_one_tool_test() {
-  local command
-  mapfile -t command < <("$repository/lab/make/ctest.sh" --list | jq -r --arg name "$1" 'select(.name == $name).command[]')
-  run_script env -C "$root" KERNEL="$kernel" "${command[@]}"
+  local test_command
+  mapfile -t test_command < <("$repository/lab/make/ctest.sh" --list | jq -r --arg name "$1" 'select(.name == $name).command[]')
+  run_script env -C "$root" KERNEL="$kernel" "${test_command[@]}"
   case $code in
     77) skip_reason=$(tail -n 1 "$log") ;;
     2) code=1 ;; # make exits with 2 for any failure

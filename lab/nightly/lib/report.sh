@@ -70,6 +70,7 @@ write_report() {
     --arg unfinished "$(list_unfinished_shards)" --rawfile earlier <(cat /dev/null "$night"/earlier-finding[s]) \
     'include "matrix"; add_night($night; $tonight; $unfinished | lines; $earlier | lines)' >"$night/matrix.json"
   rm "$night/tonight.jsonl"
+  # shellcheck disable=SC2016 # a variable of jq
   render_matrix 'html($nights | lines)' >"$night/index.html"
   render_matrix markdown >"$night/summary.md"
   cp "$night/matrix.json" "$matrix.new"

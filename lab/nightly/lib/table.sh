@@ -11,7 +11,7 @@ table_of_legs() {
   for leg in $LEGS; do
     selection=all topology=short
     if [[ $leg == *:* ]]; then selection=${leg#*:}; fi
-    if [[ $selection == nightly ]]; then topology=kernel-defaults; fi
+    if [[ $selection == nightly ]]; then topology='kernel-defaults'; fi
     echo "${leg%%:*}-$selection | cases | ${leg%%:*} variants image:stack | | --selection $selection --topology $topology"
   done
 }

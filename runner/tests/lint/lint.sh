@@ -24,12 +24,12 @@ check_event_types() {
   fi
 }
 
-# Prints the files that start with a shebang line for a shell. Symbolic links are skipped, because those of an image overlay point
-# to files of the guest.
-list_shell_scripts() {
-  # shellcheck disable=SC2016 # expanded by sh and awk
+# list_files CONDITION: prints the files whose first line meets this awk condition. Symbolic links are skipped, because those
+# of an image overlay point to files of the guest.
+list_files() {
+  # shellcheck disable=SC2016 # expanded by sh
   git ls-files -co --exclude-standard | xargs -r sh -c 'find "$@" -type f' sh |
-    xargs -r awk 'FNR == 1 && /^#!.*(ba)?sh/ { print FILENAME } { nextfile }' 2>/dev/null
+    xargs -r awk "$1 { print FILENAME } { nextfile }" 2>/dev/null
 }
 
 runner/tests/lint/format.sh --dry-run -Werror
@@ -37,7 +37,11 @@ check_class_names
 check_event_types
 runner/tests/lint/include_order.sh
 runner/tests/lint/public_headers.sh
-list_shell_scripts | xargs -r shellcheck -x
+runner/tests/lint/test_list.sh
+list_files '/^#!.*sh/' | xargs -r -P "$(nproc)" -n 40 shellcheck -x
+# Sourced files are checked by name, because --check-sourced misses those whose path is computed. They share variables with their
+# callers, so unused and unassigned variables are not reported.
+list_files '!/^#!/ && FILENAME ~ /\.(ba)?sh$/' | xargs -r shellcheck -x --exclude=SC2034,SC2154
 # Debian has no package of actionlint.
 if command -v actionlint >/dev/null; then actionlint lab/ci/github.yml; fi
 exec runner/tests/lint/tidy_changed.sh "$@"
