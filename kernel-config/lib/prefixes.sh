@@ -31,8 +31,8 @@ build_all_series_prefixes() {
   done
   patches=("${all[@]}")
   vmlinux_from=
-  # The link build/kernel/debian stands for Debian's unpatched kernel, so it must never point to this patched build.
-  if [[ -z $debian_name || $KERNEL_LINK != "$debian_name" ]]; then link_kernel_dir "$full" "${KERNEL_LINK:-$flavour}"; fi
+  # These links stand for kernels without the series, so they must never point to this patched build.
+  if [[ ! ${KERNEL_LINK:-} =~ ^(debian|(debian|tree|binary)-.*)$ ]]; then link_kernel_dir "$full" "${KERNEL_LINK:-$flavour}"; fi
   write_prefixes_kernel_dir "$full" "${dirs[@]}"
   notice "$flavour: the modules for ${#dirs[@]} prefixes of the series are ready after $(format_ms_as_seconds $(($(now_ms) - started))) s: $out"
 }
@@ -60,9 +60,14 @@ prefix_label() { # NUMBER
 # Checks that nodes can switch between prefixes of the series by swapping modules. Nodes boot once, with the vmlinux of the whole
 # series, so a patch to vmlinux is in effect at every prefix. Such a patch is allowed only for the C files of fs/configfs.
 require_swappable_series() {
+  local patch others=()
   ((${#patches[@]} > fixes_end)) || die 2 "$(series_label): --prefixes needs a series with at least one patch"
-  # The fixes may also change fs/gfs2. That module is not swapped, and no part of the series depends on it.
-  require_swappable_patches "${patches[@]:fixes_end}"
+  # The fixes may also change fs/gfs2. That module is not swapped, and no part of the series depends on it. The series of
+  # `o2lab bisect` lists the fixes itself, so they are recognised by their directory.
+  for patch in "${patches[@]:fixes_end}"; do
+    [[ ${patch%/*} -ef $here/fixes || ${patch%/*/*} -ef $here/fixes ]] || others+=("$patch")
+  done
+  if ((${#others[@]})); then require_swappable_patches "${others[@]}"; fi
 }
 
 require_swappable_patches() { # PATCH...

@@ -118,6 +118,9 @@ test_prefixes_allow_gfs2_only_in_fixes() {
   patch_line_twenty
   run_mode --prefixes KERNEL_SRC="$tree"
   expect_code 0
+  printf '%s\n' '# part all: as written by o2lab bisect' "$repo"/kernel-config/{fixes,patches}/*.patch >"$repo/series"
+  run_mode --prefixes KERNEL_SRC="$tree" SERIES="$repo/series"
+  expect_code 0
 }
 
 test_prefixes_share_one_vmlinux() {
