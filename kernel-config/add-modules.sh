@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-only
-# Adds modules of Debian's kernel to the modules image of a kernel that build.sh has built.
+# Adds further modules of a packaged or binary kernel to its modules image.
 # usage: add-modules.sh KERNEL-DIRECTORY MODULE...
 # Output: $XDG_CACHE_HOME/o2lab/layer/modules-HASH/{modules.erofs,hash}. The last line that is printed names this directory.
-# Exit codes: 2 no such module, 3 a problem of the host, 4 the kernel was built from source, and without the module.
+# Exit codes: 2 no such module, 3 a problem of the host, 4 the kernel is not Debian's, and was built without the module.
 set -euo pipefail
 shopt -s inherit_errexit
 export LC_ALL=C
@@ -29,7 +29,7 @@ flavour=$(jq -r .flavour "$kernel/build.json")
 key=$({ printf '%s\n' "$@" && cat "$kernel/build.json" "$kernel/modules.erofs" "${BASH_SOURCE[0]}"; } | sha256sum | cut -c1-16)
 begin_layer "modules-$key"
 modules=$work/lib/modules
-debian=${cache%/*}/kernel/stock/$release
+all_modules=${cache%/*}/kernel/$(jq -r --arg release "$release" '.all_modules // "stock/" + $release' "$kernel/build.json")
 
 # list_module_files ROOT MODULE: prints the module and its dependencies as paths below lib/modules/RELEASE. Prints nothing for a
 # built-in module, and fails for an unknown one.
@@ -40,7 +40,9 @@ list_module_files() {
 
 die_of_unknown_module() { # MODULE
   local similar
-  similar=$(sed 's,:.*,,; s,.*/,,; s,\.ko.*,,' "$debian/lib/modules/$release/modules.dep" | tr - _ |
+  # Another kernel may lack a module that a case rightly requests.
+  [[ $flavour == stock && $(jq .source.recorded "$kernel/build.json") != '""' ]] || die "the kernel $release has no module $1" 4
+  similar=$(sed 's,:.*,,; s,.*/,,; s,\.ko.*,,' "$all_modules/lib/modules/$release/modules.dep" | tr - _ |
     awk -v name="${1//-/_}" 'index($0, substr(name, 1, length(name) > 7 ? 6 : 4)) == 1 && ++count <= 5' | paste -sd' ')
   die "Debian's kernel $release has no module $1${similar:+; similar names: $similar}" 2
 }
@@ -54,7 +56,13 @@ select_files() {
     FILENAME == ARGV[2] { wanted[$0]; next }
     { sub(":", "") }
     $1 in wanted || directory($1) in wanted_directory { for (i = 1; i <= NF; i++) if (!seen[$i]++) print $i }' \
-    "$work/named" "$work/needed" "$debian/lib/modules/$release/modules.dep"
+    "$work/named" "$work/needed" "$all_modules/lib/modules/$release/modules.dep"
+}
+
+# depmod writes modules.devname last. Debian's depmod cannot read the gzip format.
+index_all_modules() {
+  find "$all_modules/lib/modules/$release" -name '*.ko.gz' -exec gzip -df {} +
+  depmod -b "$all_modules" "$release"
 }
 
 extract_modules() {
@@ -66,11 +74,11 @@ add_modules() {
   local file added=()
   while IFS= read -r file; do
     # The image has o2lab's own builds of these modules, or Debian's in uncompressed form.
-    [[ $file == kernel/fs/ocfs2/* || -e $modules/$release/${file%.xz} ]] || added+=("$file")
+    [[ $file == kernel/fs/ocfs2/* || -e $modules/$release/${file%.ko*}.ko ]] || added+=("$file")
   done < <(select_files)
-  if ((${#added[@]})); then (cd "$debian/lib/modules/$release" && cp --parents -t "$modules/$release" "${added[@]}"); fi
+  if ((${#added[@]})); then (cd "$all_modules/lib/modules/$release" && cp --parents -t "$modules/$release" "${added[@]}"); fi
   # Decompressing is much slower on a node under TCG than here.
-  find "$modules/$release" -name '*.ko.xz' -exec xz -d {} +
+  find "$modules/$release" -name '*.ko.xz' -exec xz -d {} + -o -name '*.ko.zst' -exec zstd -qd --rm {} +
   depmod -b "$work" "$release"
   add_modules_to_prefixes "${added[@]%.xz}"
 }
@@ -96,11 +104,11 @@ write_image() {
 run_logged "cannot read $kernel/modules.erofs" extract_modules
 for module; do
   if list_module_files "$work" "$module" >/dev/null; then continue; fi
-  [[ $flavour == stock ]] ||
-    die "the kernel $flavour was built without the module $module: use the kernel stock, or request its option with \`# Config: CONFIG_NAME=m\`" 4
-  [[ -f $debian/lib/modules/$release/modules.dep ]] ||
-    die "$debian: Debian's modules are not in the cache: remove $kernel, and build the kernel again"
-  list_module_files "$debian" "$module" >"$work/files" || die_of_unknown_module "$module"
+  [[ $flavour == stock || $flavour == binary ]] ||
+    die "the kernel $flavour was built without the module $module: use the kernel patched, or name the case to compile a kernel with the module" 4
+  [[ -d $all_modules/lib/modules/$release ]] || die "$all_modules: the kernel's modules are not in the cache: remove $kernel, and build the kernel again"
+  [[ -f $all_modules/lib/modules/$release/modules.devname ]] || run_logged "cannot index the modules of $release" index_all_modules
+  list_module_files "$all_modules" "$module" >"$work/files" || die_of_unknown_module "$module"
   # Debian's version of a deferred module lacks the fixes that build.json lists.
   if grep -qFf <(jq -r '"kernel/\(.deferred[]?)/"' "$kernel/build.json") "$work/files"; then
     die "this kernel was built without the module $module: run make kernel" 4

@@ -20,8 +20,8 @@ usage() {
   cat <<'TEXT'
 usage: [VARIABLE=VALUE...] build.sh [--flavours | --parts | --patches | --entries | --config | --prefixes | --modules | --whole | --files DIR PATH...]
 
-  KERNEL      the flavour to build: stock (Debian's binary kernel with fs/ocfs2 rebuilt), lab, debug, or any other of --flavours;
-              default: stock, or lab for a tree or tarball. debian or debian-VERSION is Debian's unpatched kernel, regardless of
+  KERNEL      the flavour to build: patched or stock (Debian's kernel with fs/ocfs2 rebuilt), lab, debug, or any other of --flavours;
+              default: patched, or lab for a tree or tarball. debian or debian-VERSION is Debian's binary kernel, regardless of
               KERNEL_SRC and SERIES
   KERNEL_SRC  6.1, 6.12 (default) or 7.3 for Debian's kernel of that version, which is downloaded to the cache; or a kernel tree or
               tarball, which is copied and never modified. 6.12@latest is Debian's newest update instead of the recorded one
@@ -55,6 +55,7 @@ Exit codes: 0 built or up to date, 2 bad usage or input, 3 a problem of the host
 TEXT
 }
 
+KERNEL=$(stored_kernel_name "${KERNEL:-}")
 mode=kernel
 vmlinux_from=
 
@@ -101,7 +102,8 @@ case ${1:-} in
   *) die 2 "unknown argument $1 (see --help)" ;;
 esac
 
-[[ ${KERNEL_LINK:-x} =~ ^[A-Za-z0-9][A-Za-z0-9._@-]*$ ]] || die 2 "KERNEL_LINK=$KERNEL_LINK: invalid name: use letters, digits and ._@-, and start with a letter or digit"
+[[ ${KERNEL_LINK:-x} =~ ^[A-Za-z0-9][A-Za-z0-9._@+~-]*$ ]] || die 2 "KERNEL_LINK=$KERNEL_LINK: invalid name: use letters, digits and ._@-, and start with a letter or digit"
+if [[ $mode == kernel ]] && version_of_debian_kernel_name "$KERNEL" >/dev/null; then exec "$here/binary.sh" "${KERNEL_LINK:-$KERNEL}" "$KERNEL"; fi
 source_resolve_debian_name
 source_identify
 flavour=${KERNEL:-$(if [[ -n ${KERNEL_CONFIG:-} ]]; then echo custom; elif [[ $source_kind == debian ]]; then echo stock; else echo lab; fi)}
@@ -154,9 +156,11 @@ main() {
   hash=$(build_cache_key)
   select_minimal_build
   out=$cache/$flavour-$hash
+  remove_if_damaged "$out"
   if [[ $mode == config || ! -f $out/build.json ]]; then build "$out"; fi
   link_kernel_dir "$out" "${KERNEL_LINK:-$flavour}"
-  notice "${debian_name:-$flavour} is ready: $out"
+  record_request "${KERNEL_LINK:-$flavour}"
+  notice "$flavour is ready: $out"
 }
 
 build() { # DIR

@@ -18,6 +18,8 @@ unset SERIES FIXES
 . "$here/test/build.sh"
 # shellcheck source=test/archive.sh
 . "$here/test/archive.sh"
+# shellcheck source=test/debian_binary.sh
+. "$here/test/debian_binary.sh"
 # shellcheck source=test/config.sh
 . "$here/test/config.sh"
 # shellcheck source=test/custom.sh

@@ -11,7 +11,7 @@ here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 # shellcheck source=lib/series.sh
 . "$here/lib/series.sh"
 trap 'report_unchecked_failure $?' EXIT
-export LC_ALL=C
+export LC_ALL=C O2LAB_ON_DEMAND=yes
 
 usage() {
   cat <<'TEXT'
@@ -49,13 +49,17 @@ select_base_kernel() {
       if [[ -z ${SERIES:-} && $series != */kernel-config/patches/series ]]; then SERIES=$series; fi
     fi
   elif version=$(version_of_debian_kernel_name "$1"); then
-    KERNEL=stock KERNEL_SRC=$version SERIES=none base_link=$1
+    # The link of this name has Debian's binary modules, but the base must be compiled like the patched kernel.
+    KERNEL=stock KERNEL_SRC=$version SERIES=none
+    [[ $version =~ ^[0-9]+\.[0-9]+$ ]] || KERNEL=$1
+  elif [[ -f $1/.config && -L $1/source ]]; then
+    KERNEL=lab KERNEL_SRC=$(realpath "$1/source") SERIES=none
   elif [[ -e $1 ]]; then
     KERNEL=lab KERNEL_SRC=$(realpath "$1") SERIES=none
   elif [[ $1 =~ ^v?[0-9]+\.[0-9]+(@latest)?$ ]]; then
     KERNEL=stock KERNEL_SRC=$1 SERIES=none
   else
-    die 2 "--kernel $1: no such kernel: use a kernel name (debian, stock@none, stock, debug@none, ...), a version (7.3), or the path of a tree or tarball"
+    die 2 "--kernel $1: no such kernel: use a kernel name (debian, patched, debug@none, ...), a version (7.3), or the path of a tree or tarball"
   fi
   if [[ ${WHOLE:-} == yes ]]; then
     base_link=
@@ -215,7 +219,7 @@ if [[ ${1:-} == -h || ${1:-} == --help ]]; then
   exit 0
 fi
 [[ $# == 4 && $1 =~ ^(apply|build)$ ]] || die 2 "usage: try.sh apply|build BASE DIR ... (see --help)"
-base=$2
+base=$(stored_kernel_name "$2")
 mkdir -p "$3"
 dir=$(realpath "$3")
 select_base_kernel "$base"

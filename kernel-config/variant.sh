@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-only
 # Builds a variant of a kernel flavour with other modules, for example for nodes that run a different kernel than the rest.
-# Usage: variant.sh FLAVOUR@NAME
+# Usage: variant.sh FLAVOUR@NAME [LINK]
 # NAME is the last part of the series to apply, `fixes` for only the fixes, `none` for the unpatched source, or the name of a
 # patch in planted/ (without .patch) to apply after the series. none-PATCH applies such a patch to the unpatched source.
 # See build.sh for the environment variables.
@@ -12,8 +12,9 @@ here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 [[ ${1:-} == ?*@?* ]] || { echo 'usage: variant.sh FLAVOUR@NAME' >&2; exit 2; }
 # shellcheck source=lib/common.sh
 . "$here/lib/common.sh"
+set -- "$(stored_kernel_name "$1")" "${2:-}"
 name=${1#*@}
-if version_of_debian_kernel_name "${1%%@*}" >/dev/null; then die 2 "$1: Debian's unpatched kernel has no variants: use ${1%%@*} or stock@$name"; fi
+if version_of_debian_kernel_name "${1%%@*}" >/dev/null; then die 2 "$1: Debian's unpatched kernel has no variants: use ${1%%@*} or patched@$name"; fi
 if [[ -f $here/planted/$name.patch ]]; then
   export PATCHES=$here/planted/$name.patch
   unset SERIES_END
@@ -22,4 +23,4 @@ elif [[ -f $here/planted/${name#none-}.patch ]]; then
 else
   export SERIES_END=$name
 fi
-KERNEL=${1%%@*} KERNEL_LINK=$1 exec "$here/build.sh" --modules
+KERNEL=${1%%@*} KERNEL_LINK=${2:-$1} exec "$here/build.sh" --modules

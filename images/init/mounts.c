@@ -128,7 +128,9 @@ int rebind_modules_disk(void) {
 }
 
 int mount_modules(void) {
-  if (mount(MODULES_DISK, MODULES_DIR, "erofs", MS_RDONLY, NULL) != 0) {
+  /* A kernel without EROFS gets its disks as ext4. */
+  if (mount(MODULES_DISK, MODULES_DIR, "erofs", MS_RDONLY, NULL) != 0 &&
+      mount(MODULES_DISK, MODULES_DIR, "ext4", MS_RDONLY, NULL) != 0) {
     log_message("kernel modules are unavailable: cannot mount %s on %s: %s", MODULES_DISK, MODULES_DIR,
                 strerror(errno));
     return -1;

@@ -24,7 +24,6 @@ begin_layer() {
   trap remove_work_dir EXIT
   # A killed build may have left the directory.
   remove_work_dir
-  find "$cache" -maxdepth 1 \( -name 'packages-*' -o -name 'modules-*' \) -mtime +30 -exec rm -rf {} +
   mkdir -p "$work/out"
 }
 

@@ -8,11 +8,13 @@ module_dirs='fs/ocfs2|fs/dlm|fs/gfs2'
 # The default version of Debian's kernel.
 default_version=6.12
 
-# version_of_debian_kernel_name NAME: prints the Linux version of the kernel name debian or debian-VERSION. Fails for any other
-# name.
+# version_of_debian_kernel_name NAME: prints the VERSION of the kernel name debian or debian-VERSION. Fails for any other name.
 version_of_debian_kernel_name() {
-  [[ $1 =~ ^debian(-([0-9]+\.[0-9]+))?$ ]] && printf '%s' "${BASH_REMATCH[2]:-$default_version}"
+  [[ $1 =~ ^debian(-([0-9]+\.[0-9][-+.~0-9a-z]*))?$ ]] && printf '%s' "${BASH_REMATCH[2]:-$default_version}"
 }
+
+# stored_kernel_name NAME: links and results call the flavour patched by its first name, stock.
+stored_kernel_name() { if [[ ${1%%@*} == patched ]]; then printf '%s' "stock${1#patched}"; else printf '%s' "$1"; fi; }
 
 # die CODE TEXT: prints one line to stderr and exits. CODE is 2 for bad usage or input, 3 for a problem of the host, and 4 for a
 # source that does not build.

@@ -4,7 +4,12 @@
 # host's package lists and sources do not change. kernel-config/versions lists the suites that have each kernel version.
 # A suite named SUITE@TIME is that suite in Debian's snapshot archive.
 
+# shellcheck source=/dev/null
+. "${BASH_SOURCE[0]%/*}/packages.sh"
+
 debian_versions() { sed -e '/^#/d' -e 's/ .*//' "$here/versions" | uniq; }
+
+is_recorded_linux_version() { grep -qxF -- "$1" <<<"$(debian_versions)"; }
 
 # debian_suites VERSION: prints lines of "SUITES RECORDED_PACKAGE_VERSION SNAPSHOT_TIME", starting with the host's own Debian release.
 debian_suites() {
@@ -124,11 +129,15 @@ find_debian_source_version() {
 locate_source_version() {
   local suites
   mapfile -t suites < <(debian_suites "$source_base" | cut -d' ' -f1 | tr , '\n')
-  if find_suite_with "$source_base" "$source_version" "$suite" "${suites[@]}" || find_recorded_version "$source_base" "$source_version"; then
+  if [[ $suite == snapshot ]] || find_suite_with "$source_base" "$source_version" "$suite" "${suites[@]}" ||
+    find_recorded_version "$source_base" "$source_version"; then
     return
   fi
   update_suite_package_lists "$suite" || die 3 "cannot fetch Linux $source_version from Debian: $(apt_update_error "$suite")"
   rm -f "$cache/debian/$source_base@latest"
+  suite=snapshot
+  load_package_names
+  if [[ -n $package_names ]]; then return; fi
   die 3 "Linux $source_version is not in Debian's archive, and no snapshot of it was found: use KERNEL_SRC=$source_base@latest"
 }
 
@@ -148,8 +157,11 @@ debian_download() {
   shift
   rm -rf "$dir"
   mkdir -p "$dir/debs"
-  (cd "$dir/debs" && run_apt_for_suite "$suite" apt-get download "$@") >"$log" 2>&1 ||
+  if [[ $suite == snapshot ]]; then
+    snapshot_download "$dir/debs" "$@"
+  elif ! (cd "$dir/debs" && run_apt_for_suite "$suite" apt-get download "$@") >"$log" 2>&1; then
     die 3 "cannot fetch $*: $(grep -m1 '^E: ' "$log" || tail -n1 "$log")"
+  fi
   for deb in "$dir"/debs/*.deb; do
     dpkg-deb -x "$deb" "$dir" || die 3 "cannot unpack $deb"
     rm "$deb"

@@ -44,8 +44,10 @@ build_modules_variant() {
     set_prefix_cache_key "${all[@]:end}"
     select_minimal_build
   fi
+  remove_if_damaged "$cache/$flavour-$hash"
   if [[ ! -f $cache/$flavour-$hash/build.json ]]; then build "$cache/$flavour-$hash"; fi
   link_kernel_dir "$cache/$flavour-$hash" "$KERNEL_LINK"
+  rm -f "$build_dir/requests/$KERNEL_LINK"
   notice "$KERNEL_LINK is ready: $cache/$flavour-$hash"
 }
 

@@ -83,31 +83,39 @@ create_modules_image() {
 }
 
 print_build_json() { # DIR
-  local file
   jq -n --arg flavour "$flavour" --arg hash "$hash" --arg release "$release" \
     --arg kind "$source_kind" --arg path "$source_path" --arg base "$source_base" --arg version "$source_version" \
     --argjson memory_mib "$(min_memory_mib)" --arg recorded "$recorded_version" --arg series "$series_file" --arg compiler "$compiler" \
-    --slurpfile patch_list <(patches_json) --arg without "${omitted_fixes[*]:-}" --arg not_built "${not_built:-}" --arg deferred "$deferred_dir" \
-    --argjson parts "$(list_fully_applied_parts | jq -R . | jq -s .)" \
-    --argjson found_parts "$(parts_in_source "$src" | jq -R . | jq -s .)" \
-    --argjson missing_fixes "$(list_missing_fixes | jq -R . | jq -s .)" \
-    --argjson fragments "$(for file in "${fragments[@]}"; do
-      jq -n --arg name "${file##*/}" --arg sha256 "$(sha256_of "$file")" '{$name, $sha256}'
-    done | jq -s .)" \
-    --argjson modules "$(find "$1/modules" -name '*.ko' | LC_ALL=C sort | while IFS= read -r file; do
-      jq -n --arg name "${file#"$1/modules/"}" --arg build_id "$(build_id "$file")" '{$name, $build_id}'
-    done | jq -s .)" \
-    '$patch_list[0] as $patches |
-    {$flavour, $hash, $release, $memory_mib, source: {$kind, $path, $base, $version, $recorded}, $series, $patches, $parts,
+    --arg without "${omitted_fixes[*]:-}" --arg not_built "${not_built:-}" --arg deferred "$deferred_dir" \
+    --arg parts "$(list_fully_applied_parts)" --arg found_parts "$(parts_in_source "$src")" \
+    --arg missing_fixes "$(list_missing_fixes)" \
+    --rawfile patches <(list_patch_origins) --arg fragments "$(list_checksums "${fragments[@]}")" --arg modules "$(list_build_ids "$1")" \
+    'def lines: split("\n") - [""];
+    def rows: lines[] / "\t";
+    [$patches | rows | {name: .[2], sha256: .[1], origin: .[0]}] as $patches |
+    {$flavour, $hash, $release, $memory_mib, source: {$kind, $path, $base, $version, $recorded}, $series, $patches, parts: ($parts | lines),
       without: ([$without | scan("\\S+")] - [$patches[] | select(.origin == "fixes").name | split("-")[0]]),
-      not_built: [$not_built | scan("\\S+")], $found_parts, $missing_fixes, $fragments, $compiler, $modules} +
+      not_built: [$not_built | scan("\\S+")], found_parts: ($found_parts | lines),
+      missing_fixes: ($missing_fixes | lines),
+      fragments: [$fragments | rows | {name: .[1], sha256: .[0]}], $compiler, modules: [$modules | rows | {name: .[0], build_id: .[1]}]} +
     if $deferred == "" then {} else {deferred: [$deferred]} end'
 }
 
-# patches_json: prints the name, checksum and origin (fixes, membership, planted or other) of each patch in patches[] as JSON. The
+list_build_ids() { # DIR: prints "MODULE<TAB>BUILD_ID"
+  local file
+  find "$1/modules" -name '*.ko' | LC_ALL=C sort | while IFS= read -r file; do
+    printf '%s\t%s\n' "${file#"$1/modules/"}" "$(build_id "$file")"
+  done
+}
+
+list_checksums() { # FILE...: prints "SHA256<TAB>NAME"
+  if (($#)); then sha256sum -z -- "$@" | LC_ALL=C sed -zE 's,^(.{64})  (.*/)?,\1\t,' | tr '\0' '\n'; fi
+}
+
+# list_patch_origins: prints the origin (fixes, membership, planted or other), checksum and name of each patch in patches[]. The
 # origin is derived from the contents of the patch and not from its path, because builds with identical patches share one cache
 # entry and one build.json.
-patches_json() {
+list_patch_origins() {
   local directory file sum patch
   local -A origins=()
   for directory in fixes patches planted; do
@@ -115,30 +123,47 @@ patches_json() {
       origins[${sum#\\}]=${directory/patches/membership}
     done < <(find "$here/$directory/" -name '*.patch' -exec sha256sum {} + 2>/dev/null)
   done
-  for patch in "${patches[@]}"; do
-    sum=$(sha256_of "$patch")
-    printf '%s\n' "${patch##*/}" "$sum" "${origins[$sum]:-other}"
-  done | jq -Rn '[inputs | {name: ., sha256: input, origin: input}]'
+  list_checksums "${patches[@]}" | while IFS=$'\t' read -r sum patch; do
+    printf '%s\t%s\t%s\n' "${origins[$sum]:-other}" "$sum" "$patch"
+  done
 }
 
 # min_memory_mib: prints the minimum memory of a node for this kernel in MiB, or 0 if the kernel has no special requirement.
 min_memory_mib() { if [[ -f ${obj:-}/.config ]] && is_kasan; then echo 512; else echo 0; fi; }
 
-sha256_of() {
-  local sum
-  sum=$(sha256sum <"$1")
-  printf '%s' "${sum%% *}"
-}
-
 build_id() { # FILE
   readelf -n "$1" 2>/dev/null | sed -n 's/^ *Build ID: //p'
+}
+
+# remove_if_damaged DIR: a crash of the host can leave empty files in a kernel directory.
+remove_if_damaged() {
+  if [[ -d $1 && ! (-s $1/build.json && -s $1/vmlinux && -s $1/modules.erofs && -s $1/release) ]]; then rm -rf "$1"; fi
 }
 
 link_kernel_dir() { # DIR NAME
   local link=$build_dir/kernel/$2
   mkdir -p "${link%/*}"
+  # `o2lab cache` reads this as the time of the last use.
+  touch -c "$1" 2>/dev/null || true
   if [[ $(readlink "$link" 2>/dev/null) == "$1" ]]; then return; fi
   # The link is replaced atomically, so that a run that starts now sees either the old kernel or the new one.
   ln -s "$1" "$link.part.$$"
   mv -T "$link.part.$$" "$link"
+}
+
+# record_request NAME: stores the variables of a build that the user has requested. o2lab repeats the build with them before each run
+# (runner/src/kernel/build_request.h). A kernel from the user's own source or configuration becomes the default of those runs.
+record_request() {
+  local directory=$build_dir/requests source=${KERNEL_SRC:-} series=${SERIES:-} previous=stock
+  if [[ -n ${O2LAB_ON_DEMAND:-} ]]; then return; fi
+  if [[ $source_kind != debian ]]; then source=$source_path; elif [[ -n $source_update ]]; then source=$source_base@$source_version; fi
+  if [[ $series == - || $series == /dev/* || -p $series ]]; then series=$series_file; elif [[ -n $series && $series != none ]]; then series=$(realpath -s "$series"); fi
+  mkdir -p "$directory"
+  printf '%s\n' "KERNEL=$flavour" "KERNEL_SRC=$source" "SERIES=$series" "FIXES=${FIXES:-}" >"$directory/.$$"
+  mv "$directory/.$$" "$directory/$1"
+  [[ $1 == "$flavour" && $1 != custom-* && ($1 == stock || $1 == custom || $source_kind != debian) ]] || return 0
+  if [[ -f $build_dir/default-kernel ]]; then previous=$(<"$build_dir/default-kernel"); fi
+  if [[ $previous == "$1" ]]; then return; fi
+  printf '%s\n' "$1" >"$build_dir/default-kernel"
+  notice "commands without --kernel now use ${1/#stock/patched} instead of ${previous/#stock/patched}"
 }

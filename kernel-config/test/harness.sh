@@ -2,12 +2,15 @@
 # shellcheck shell=bash
 # Test helpers: a scratch repository for each test, calls of build.sh, and assertions. Sourced by test.sh.
 
+# No test may reach the real snapshot archive.
+export O2LAB_SNAPSHOT_URL=file:///nonexistent
+
 # Creates a scratch repository for one test, with the real scripts, small fragments and an empty series.
 new_repo() {
   name=$1
   repo=$scratch/$name
   mkdir -p "$repo/kernel-config/fragments" "$repo/kernel-config/patches" "$repo/home"
-  cp -r "$here"/{build.sh,variant.sh,mail.sh,try.sh,mail,lib,custom} "$repo/kernel-config/"
+  cp -r "$here"/{build.sh,binary.sh,binary,variant.sh,mail.sh,try.sh,mail,lib,custom} "$repo/kernel-config/"
   printf '6.12 bookworm 6.12.1-1\n6.1 bookworm 6.1.1-1\n' >"$repo/kernel-config/versions"
   printf '# first line\nCONFIG_OCFS2_FS=m\nCONFIG_GUESTS=n\n' >"$repo/kernel-config/fragments/base.config"
   printf 'CONFIG_PROVE_LOCKING=y\n' >"$repo/kernel-config/fragments/debug.config"

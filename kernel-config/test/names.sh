@@ -19,18 +19,18 @@ stock_build() {
 TEXT
 }
 
-test_debian_is_unpatched_whatever_is_set() {
-  new_repo debian_is_unpatched
+test_patched_is_the_flavour_stock_and_the_default_again() {
+  new_repo patched_is_stock
   two_fixes
   fake_stock
-  run KERNEL=stock KERNEL_SRC=6.1
-  run KERNEL=debian-6.1 KERNEL_SRC="$tree" SERIES="$repo/kernel-config/patches/series"
-  expect_patches debian-6.1 ''
-  expect_same 'source' "$(jq -r '"\(.flavour) \(.source.kind) \(.source.base)"' "$repo/build/kernel/debian-6.1/build.json")" 'stock debian 6.1'
+  run KERNEL_SRC="$tree" SERIES=none
+  expect_output 'now use lab instead of patched'
+  run KERNEL=patched KERNEL_SRC=6.1
+  expect_output 'now use patched instead of lab'
   expect_patches stock '01-a 02-b 0001-twenty'
-  run KERNEL=debian-5.10
+  run_mode --prefixes KERNEL=debian-5.10
   expect_code 2
-  expect_output "KERNEL=debian-5.10: no such version of Debian's kernel; known: 6.12 6.1"
+  expect_output "debian-5.10: patches can be applied only to Debian's Linux 6.12 6.1"
 }
 
 test_minimal_build_defers_gfs2_only_for_fixes() {
@@ -57,41 +57,19 @@ test_minimal_build_defers_gfs2_only_for_fixes() {
   expect_same 'deferred after a complete build' "$(jq -c .deferred "$json")" null
 }
 
-# shellcheck disable=SC2016 # expanded by the inner shells
-test_incomplete_vmlinux_is_not_kept() {
-  new_repo incomplete_vmlinux
-  echo 'head -c "$BYTES" /bin/sh' >"$tree/scripts/extract-vmlinux"
-  extract() { # BYTES
-    code=0
-    mkdir -p "$repo/log"
-    out=$(BYTES=$1 debian=$repo work=$repo cache=$repo pristine=$tree release=1 bash -euc \
-      '. "$0/lib/common.sh"; . "$0/lib/stock.sh"; extract_stock_vmlinux' "$here" 2>&1) || code=$?
-  }
-  local bytes
-  for bytes in 0 50000; do
-    extract "$bytes"
-    expect_code 3
-    expect_same "files after $bytes bytes" "$(find "$repo" -maxdepth 1 -name 'vmlinux*')" ''
-  done
-  extract 1G
-  expect_same 'complete vmlinux' "$(cmp /bin/sh "$repo/vmlinux" 2>&1)" ''
-}
-
 test_debian_as_the_base_of_a_series() {
   new_repo debian_as_base
   two_fixes
   fake_stock
-  run KERNEL=debian-6.1
   diff_of 35 >"$repo/mine.patch"
   echo mine.patch >"$repo/series"
   run_mode --prefixes KERNEL=debian-6.1 SERIES="$repo/series"
   expect_patches debian-6.1-prefixes mine
-  expect_patches debian-6.1 ''
   run_mode --modules KERNEL=debian-6.1 KERNEL_LINK=x PATCHES="$repo/mine.patch"
   expect_patches x mine
   tree=debian-6.1 try_sh build 0
-  expect_output 'is ready: debian-6.1'
-  expect_patches debian-6.1 ''
+  expect_patches "${out##*is ready: }" ''
+  expect_same "the link of the binary kernel" "$(find "$repo/build/kernel" -name debian-6.1)" ''
 }
 
 test_build_of_a_user_series_announces_the_fixes() {

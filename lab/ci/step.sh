@@ -46,7 +46,7 @@ unpack_build() {
 
 # The kernels are built only here, because the hash of a tree includes the times of its files, which differ in each checkout.
 build() {
-  local shards=${SHARDS:-1} leg kernel patterns file
+  local shards=${SHARDS:-1} patterns file
   [[ $shards =~ ^[1-9][0-9]{0,2}$ ]] || die 2 "SHARDS=$shards: must be a number from 1 to 999"
   read -ra patterns <<<"${PATTERNS:-}"
   export LEGS=${LEGS:-$KERNEL:standard}
@@ -54,17 +54,7 @@ build() {
   make_root "$root"
   mkdir "$root/build/runner"
   for file in "$repository"/build/runner/{o2lab,*.so}; do strip --strip-debug -o "$root/build/runner/${file##*/}" "$file"; done
-  "$root/images/build.sh" || finish $?
-  for leg in $LEGS; do
-    kernel=${leg%%:*}
-    KERNEL=${kernel%%@*} "$root/kernel-config/build.sh" || finish $?
-    if [[ $kernel == *@* ]]; then
-      "$root/kernel-config/variant.sh" "$kernel" || finish $?
-    elif [[ $kernel != debian* && ${SERIES:-} != none ]]; then
-      "$root/kernel-config/variant.sh" "$kernel@none" || finish $?
-    fi
-    if [[ $leg != *:lab-test && $leg != *:standard ]]; then "$root/images/build.sh" stack || finish $?; fi
-  done
+  # The plan builds the kernels and images that its cases need.
   O2LAB=$root/build/runner/o2lab "$night_script" plan "$root/night" "$shards" "${patterns[@]}" || finish $?
   pack build.tar.zst --dereference build night
   echo "wrote $artifacts/build.tar.zst"

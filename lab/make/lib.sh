@@ -28,8 +28,6 @@ build_kernel() {
   KERNEL=$1 "${2:-run_step}" "kernel $1" "$limit" TERM "${command[@]}"
 }
 
-build_stack_image() { run_step 'image stack' 1200 TERM images/build.sh stack; }
-
 # configure_cmake SOURCE_DIR NAME OPTION…: configures build/NAME. The output of CMake is printed only if it fails.
 configure_cmake() {
   local log=build/$2-cmake.log

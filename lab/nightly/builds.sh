@@ -8,22 +8,13 @@ set -euo pipefail
 source "$(dirname "$0")/../make/lib.sh"
 kernel=$1
 
-sort_unique() { printf '%s\n' "$@" | LC_ALL=C sort -u; }
-
-kernels=("$kernel" debug)
-# A tree or tarball has no binary kernel from Debian. The one case that needs the flavour stock is then skipped.
+# The kernel of the user comes last, so that it stays the default. A tree or tarball cannot be built as the flavour patched.
+kernels=(debug patched "$kernel")
 source_path=${KERNEL_SRC:-}
-if [[ ! -e ${source_path/#\~\//${HOME:-}/} ]]; then kernels+=(stock); fi
-for name in $(sort_unique "${kernels[@]}"); do build_kernel "$name"; done
-
-# Debian's unpatched kernel has no variants.
-for name in $(sort_unique "$kernel" debug); do
-  if [[ $name == debian* ]]; then continue; fi
-  build_kernel "$name@none"
-  build_kernel "$name@other-protocol"
-done
-
-build_stack_image
+if [[ -e ${source_path/#\~\//${HOME:-}/} ]]; then kernels=(debug "$kernel"); fi
+run_step kernels 43200 TERM "$o2lab" build "${kernels[@]}"
+run_step "builds for $kernel" 43200 TERM "$o2lab" run --build-only --selection all --kernel "$kernel"
+KERNEL_CONFIG='' run_step 'builds for debug' 43200 TERM "$o2lab" run --build-only --selection all --kernel debug
 
 # The server images are optional: without them, the cases Servers.* are skipped and report the reason.
 if [[ $EUID -eq 0 ]]; then make servers RELEASE= || true; fi

@@ -10,13 +10,14 @@
 #include "commands/run/resume.h"
 #include "help/help_formats.h"
 #include "help/help_request.h"
+#include "kernel/kernel_argument.h"
 
 namespace o2lab {
 
 using Command = int(Args&);
-Command doctor_command, fuzz_command, build_command, list_command, run_command, up_command, shell_command,
-    exec_command, status_command, console_command, gdb_command, down_command, fault_command, heal_command,
-    faults_command, cp_command, ssh_config_command, series_command, bisect_command, try_command,
+Command doctor_command, fuzz_command, build_command, cache_command, list_command, run_command, up_command,
+    shell_command, exec_command, status_command, console_command, gdb_command, down_command, fault_command,
+    heal_command, faults_command, cp_command, ssh_config_command, series_command, bisect_command, try_command,
     bench_command, plan_command, merge_command, repro_command, new_case_command, new_bug_command,
     report_command, history_command, compare_command, morning_command;
 
@@ -43,6 +44,7 @@ constexpr CommandRow kCommands[] = {
     heading("Set up this host"),
     {"doctor", doctor_command, "Check whether this host can run labs, and print a remedy for each problem"},
     {"build", build_command, "Build kernels and images for the nodes, and print their paths"},
+    {"cache", cache_command, "Show the size of the cache, and remove what has not been used for some days"},
     {"bench", bench_command, "Benchmark the lab itself; each result is a ratio measured within one run"},
     heading("Run cases"),
     {"list", list_command, "List the cases with their suite, number of nodes, purpose and last duration"},
@@ -117,6 +119,7 @@ CommandOutcome call_command(const std::vector<std::string>& words, CommandLine& 
 
 int run_command_line(int argc, char** argv) {
   CommandLine line{argv[0], {argv + 1, argv + argc}, {}, {}};
+  join_package_arguments(line.args);
   restore_resumed_command_line(line);
   const std::optional<std::vector<std::string>> words = consume_gtest_flags(line.program, line.args);
   line.shard = gtest_shard();

@@ -19,6 +19,7 @@ choose_kernel_source() {
   fi
   if [[ -n ${KERNEL_CONFIG:-} ]]; then default_kernel=custom; fi
   default_kernel=${KERNEL:-$default_kernel}
+  if [[ $default_kernel == */* && -e $default_kernel ]]; then default_kernel=$(realpath "$default_kernel"); fi
 }
 
 # fetch_tree: checks out the newest commit of --git. The branch may have been rebased, as linux-next is every day.
@@ -44,13 +45,13 @@ fetch_tree() {
 
 # build_one WORD: builds one entry of the column builds, and sets code.
 build_one() {
+  local run_options
   case $1 in
-    image:*) run_script "$root/images/build.sh" "${1#image:}" ;;
-    variants)
-      code=0
-      if [[ $kernel == debian* || $kernel == *@* || $(value_in_row SERIES) == none ]]; then return; fi
-      build_one "$kernel@none"
-      if ((code == 0)); then build_one "$kernel@other-protocol"; fi
+    # Tables of earlier releases list the variants. These are now among the builds for the cases.
+    variants) code=0 ;;
+    'what the cases need')
+      set_run_options
+      run_script "$O2LAB" run --build-only "${run_options[@]}"
       ;;
     servers)
       # The servers are optional: without them, the cases Servers.* are skipped and report the reason.
@@ -58,27 +59,29 @@ build_one() {
       ln -sfn "$repository"/build/{servers,packages} "$O2LAB" "$root/build/"
       code=0
       ;;
-    *@*) run_script "$root/kernel-config/variant.sh" "$1" ;;
-    *) run_script env KERNEL="$1" "$root/kernel-config/build.sh" ;;
+    *) run_script "$O2LAB" build "${1#image:}" ;;
   esac
 }
 
 # build_all: sets code, and build_error if a build failed. Stops at the deadline; the next build reuses the compiled objects.
 build_all() {
-  local word log=$directory/build.log
-  for word in "$kernel" image:default "${builds[@]:1}"; do
+  local word log=$directory/build.log words=("$kernel" image:default "${builds[@]:1}")
+  if [[ $kind == cases ]]; then words+=('what the cases need'); fi
+  for word in "${words[@]}"; do
     echo "== $name: building $word"
     build_one "$word" >>"$log" 2>&1
     has_time || code=124
     if ((code != 0)); then
-      build_error=$({ grep -E '^(kernel: error|images):' "$log" || cat "$log"; } | tail -n 1)
-      build_error="cannot build $word: ${build_error#kernel: error: } (log: $log)"
+      build_error=$({ grep -E '^o2lab:' "$log" || cat "$log"; } | tail -n 1)
+      build_error="cannot build $word: ${build_error#o2lab: } (log: $log)"
       return
     fi
+    # The link in build/kernel has another name if the kernel is given as a path or a version.
+    if [[ $word == "$kernel" ]]; then ln -sfn "$(tail -n 1 "$log")" "$root/build/main-kernel"; fi
   done
 }
 
-is_built() { [[ -s $directory/built && -e $root/build/kernel/$kernel && -e $root/build/image/default ]]; }
+is_built() { [[ -s $directory/built && (-e $root/build/main-kernel || -e $root/build/kernel/$kernel) && -e $root/build/image/default ]]; }
 
 build_configuration() {
   local build_error source
@@ -111,5 +114,5 @@ build_configuration() {
 describe_kernel() { # SOURCE
   local commit=''
   if [[ -n $kernel_git && $1 == "$kernel_source" ]]; then commit=" $(<"$night/commit")"; fi
-  echo "$kernel $(jq -r .source.version "$root/build/kernel/$kernel/build.json")$commit"
+  echo "$kernel $(jq -r .source.version "$root/build/main-kernel/build.json")$commit"
 }

@@ -56,8 +56,9 @@ run_child() {
 # run_script COMMAND…: at the deadline, the whole process group of COMMAND is terminated.
 run_script() { run_child "$(seconds_left)" --signal=TERM "$@"; }
 
-# run_o2lab ARGUMENT…: only o2lab gets the signal, because a QEMU process that got it would look like a crashed node.
-run_o2lab() { run_child "$(seconds_left)" --foreground "$O2LAB" "$@"; }
+# run_o2lab ARGUMENT…: only o2lab gets the signal, because a QEMU process that got it would look like a crashed node. It
+# updates no build, so that all results of a night are for one kernel.
+run_o2lab() { run_child "$(seconds_left)" --foreground O2LAB_KEEP_BUILDS=yes "$O2LAB" "$@"; }
 
 # run_o2lab_with_budget ARGUMENT…: `o2lab run` stops by itself at the deadline, with complete reports. The later signal is for a
 # run that is still building a kernel.
@@ -67,7 +68,7 @@ run_o2lab_with_budget() {
   if ((left == 0)); then
     run_o2lab run --budget none "$@"
   else
-    run_child $((left + 30)) --foreground "$O2LAB" run --budget "${left}s" "$@"
+    run_child $((left + 30)) --foreground O2LAB_KEEP_BUILDS=yes "$O2LAB" run --budget "${left}s" "$@"
   fi
 }
 

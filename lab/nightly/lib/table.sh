@@ -12,7 +12,7 @@ table_of_legs() {
     selection=all topology=short
     if [[ $leg == *:* ]]; then selection=${leg#*:}; fi
     if [[ $selection == nightly ]]; then topology='kernel-defaults'; fi
-    echo "${leg%%:*}-$selection | cases | ${leg%%:*} variants image:stack | | --selection $selection --topology $topology"
+    echo "${leg%%:*}-$selection | cases | ${leg%%:*} | | --selection $selection --topology $topology"
   done
 }
 
@@ -31,7 +31,7 @@ add_table_row() { # PLACE LINE
     [[ $word =~ ^[A-Za-z_][A-Za-z0-9_]*= ]] || die 2 "$1: $word: write a variable as NAME=VALUE"
   done
   configurations+=("$name")
-  kind_of[$name]=$kind builds_of[$name]=${builds//KERNEL/$default_kernel} variables_of[$name]=$variables options_of[$name]=$options
+  kind_of[$name]=$kind builds_of[$name]=$builds variables_of[$name]=$variables options_of[$name]=$options
 }
 
 # read_table: sets configurations[] to the names of all rows, and selected[] to those of --only.
@@ -65,7 +65,9 @@ load_row() {
   read -ra builds <<<"${builds_of[$1]}"
   read -ra own <<<"${variables_of[$1]}"
   read -ra options <<<"${options_of[$1]}"
+  builds=("${builds[@]//KERNEL/"$default_kernel"}")
   kernel=${builds[0]}
+  if [[ $kernel == patched ]]; then kernel=stock; fi
   variables=("KERNEL_SRC=$kernel_source" "${own[@]}")
 }
 

@@ -85,7 +85,8 @@ std::string invoked_program_name() {
 }
 
 std::string kernel_build_command(const std::string& kernel) {
-  return (is_installed() ? invoked_program_name() + " build " : "make kernel KERNEL=") + kernel;
+  return (is_installed() ? invoked_program_name() + " build " : "make kernel KERNEL=") +
+         (kernel == "stock" ? "patched" : kernel);
 }
 
 std::string image_build_command(const std::string& image) {

@@ -18,14 +18,15 @@ BugKernel without_lab_patches(BugKernel bug_kernel) {
 }  // namespace
 
 bool can_run_on(const Bug& bug, const std::string& kernel) {
-  if (KernelRef(kernel).is_custom()) return true;  // bug.toml cannot know the user's configuration
+  // bug.toml cannot know the user's own kernel.
+  if (KernelRef(kernel).is_custom() || KernelRef(kernel).is_from_files()) return true;
   return std::ranges::any_of(bug.reproducing_flavours, [&](const std::string& named) {
     return named == kernel || (is_debian_name(kernel) && (named == "stock" || is_debian_name(named)));
   });
 }
 
 Bug adapt_bug_to_kernel(Bug bug, const std::string& kernel) {
-  if (!is_debian_name(kernel)) return bug;
+  if (!KernelRef(kernel).is_external()) return bug;
   if (const KernelRef debian(kernel); debian.has_debian_version_suffix())
     bug.linux_version = debian.debian_version();
   const bool same_series = bug.good_kernel.last_series_part == bug.bad_kernel.last_series_part;

@@ -73,7 +73,9 @@ rate = {}
 one_run = "30 s"
 )",
       toml_quoted(title_of_finding(finding)), camel_case(bug.name),
-      toml_quoted(name.is_debian() ? name.name() : kernel.info.value("flavour", name.base().name())),
+      toml_quoted(name.is_debian()   ? name.name()
+                  : name.is_binary() ? "debian"
+                                     : kernel.info.value("flavour", name.base().name())),
       toml_quoted(verdict),
       name.has_variant() ? fmt::format("series_end = {}\n", toml_quoted(name.variant())) : "",
       bug.is_confirmed == false ? "0.1" : "1.0");

@@ -125,6 +125,8 @@ const std::vector<RegisteredCase>& all_cases() {
 
 bool register_case(CaseSpec spec, CaseBody body, const std::vector<CaseOption>& options) {
   for (const CaseOption& option : options) option(spec);
+  spec.flavour = KernelRef(spec.flavour).name();
+  for (const std::string& name : std::exchange(spec.also_on, {})) spec.also_on.insert(KernelRef(name).name());
   try {
     apply_storage_defaults(spec);
     if (!spec.stack.empty()) set_case_stack(spec, std::string(spec.stack), std::string(spec.file_system));

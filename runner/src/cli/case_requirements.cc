@@ -8,12 +8,14 @@
 #include "cli/inputs.h"
 #include "cli/selection.h"
 #include "cluster/requirements_text.h"
+#include "cluster/suite_disk.h"
 #include "kernel/custom_kernels.h"
 #include "kernel/kernel_ref.h"
 #include "kernel/layers.h"
 #include "kernel/mount_options.h"
 #include "kernel/node_builds.h"
 #include "run/kernel_choice.h"
+#include "storage/storage.h"
 
 namespace o2lab {
 
@@ -32,6 +34,36 @@ auto naming_case_in_errors(const CaseSpec& spec, const Build& build) {
     if (error.kind() != ErrorKind::input || spec.file.empty()) throw;
     fail(ErrorKind::input, "{}: {}", spec.file, error.what());
   }
+}
+
+std::string missing_module_reason(const RunOptions& run, const KernelBuild& kernel,
+                                  const std::set<std::string>& modules) try {
+  // The flavour stock has all modules of Debian, so a module that it lacks is bad input.
+  if (kernel.info.value("flavour", "stock") == "stock" && !kernel.info.contains("binary")) return "";
+  const StopFd never;
+  LayerBuilder(run.repository, never, nullptr).with_modules(kernel, modules);
+  return "";
+} catch (const Error& error) {
+  if (error.kind() != ErrorKind::kernel) throw;
+  return error.what();
+}
+
+bool any_kernel_needs_ext4(const RunOptions& run, const CaseSpec& spec) {
+  return std::ranges::any_of(kernel_flavours_for_case(run, spec), [&](const std::string& name) {
+    return KernelRef(name).is_binary() && kernel_is_built(run.repository, name) &&
+           needs_ext4_disks(load_kernel(run.repository, name));
+  });
+}
+
+/// Replaces the disk of an external suite by an ext4 copy of the same size.
+void convert_suite_disk(const RunOptions& run, const fs::path& disk, const StopFd& stop) {
+  const fs::path marker = fs::path(disk).replace_extension(".converted");
+  if (fs::exists(marker)) return;
+  const fs::path copy = LayerBuilder(run.repository, stop, stderr).ext4_copy_of(disk, disk);
+  fs::resize_file(copy, std::max(fs::file_size(copy), fs::file_size(disk)));
+  fs::rename(copy, disk);
+  fs::remove_all(copy.parent_path());
+  write_file(marker, "");
 }
 
 }  // namespace
@@ -53,10 +85,10 @@ std::string kernel_for_case(const RunOptions& run, const CaseSpec& spec, const s
   const Requirements required = all_requirements_of(run, spec);
   if (required.config.empty()) return kernel;
   return naming_case_in_errors(spec, [&] {
-    // Debian's kernel may have the options already, and takes only minutes to get.
+    // The kernel may have the options already. Only a whole compile is too slow to find that out.
     const KernelRef base = KernelRef(kernel).base();
-    if ((base.is_debian() || base.name() == "stock") && !kernel_is_built(run.repository, base.name()))
-      build_kernel(run.repository, base.name(), stop, stderr);
+    if (base.is_binary() || (base.name() == "stock" && !kernel_is_built(run.repository, base.name())))
+      update_kernel(run.repository, base.name(), {}, stop, stderr);
     return build_kernel_with_options(run.repository, kernel, required.config, required.modules, stop, stderr);
   });
 }
@@ -84,12 +116,38 @@ void assign_kernels_with_options(RunOptions& run, const std::vector<const Regist
   for (const RegisteredCase* one : cases) {
     const std::string given = effective_flavour(one->spec, run.flavour);
     const std::string kernel = kernel_for_case(run, one->spec, given, stop);
-    if (kernel == given) continue;
+    if (kernel == given) {
+      // The kernel of the run may take a compiler, which a script for a binary kernel does not need.
+      if (given != run.flavour && KernelRef(given).is_external()) assigned.push_back(given);
+      continue;
+    }
     ensure_kernel_built(run.repository, kernel, stop, stderr);
     modify_case(one->full_name(), OnKernel(kernel));
     assigned.push_back(kernel);
   }
   if (!assigned.empty() && assigned.size() == cases.size()) run.flavour = assigned.front();
+}
+
+void assign_kernels_with_modules(const RunOptions& run, const CaseChoice& choice, const StopFd& stop) {
+  if (keeps_existing_builds() || !has_build_recipes(run.repository)) return;
+  for (const RegisteredCase* one : cases_selected_by(choice)) {
+    const Requirements required = all_requirements_of(run, one->spec);
+    const std::string given = effective_flavour(one->spec, run.flavour);
+    const auto is_its_name = [&](const std::string& name) {
+      return is_case_or_variant_of(one->full_name(), name);
+    };
+    if (required.modules.empty() || std::ranges::none_of(choice.typed_patterns, is_its_name) ||
+        KernelRef(given).is_binary() || !kernel_is_built(run.repository, given))
+      continue;
+    const std::string reason =
+        missing_module_reason(run, load_kernel(run.repository, given), required.modules);
+    if (reason.empty() || reason != case_skip_reason(run, one->spec)) continue;
+    const std::string kernel = naming_case_in_errors(one->spec, [&] {
+      return build_custom_kernel(run.repository, given, required.config, required.modules, stop, stderr);
+    });
+    ensure_kernel_built(run.repository, kernel, stop, stderr);
+    modify_case(one->full_name(), OnKernel(kernel));
+  }
 }
 
 std::string unmet_requirement_reason(const RunOptions& run, const CaseSpec& spec, const std::string& kernel) {
@@ -99,16 +157,7 @@ std::string unmet_requirement_reason(const RunOptions& run, const CaseSpec& spec
   const KernelBuild build = load_kernel(run.repository, kernel);
   std::string reason = unmet_option_reason(build, required.config);
   if (reason.empty()) reason = too_many_cpus_reason(build, required.cpus);
-  // The flavour stock has all modules of Debian, so a module that it lacks is bad input.
-  if (!reason.empty() || build.info.value("flavour", "stock") == "stock") return reason;
-  try {
-    const StopFd never;
-    LayerBuilder(run.repository, never, nullptr).with_modules(build, required.modules);
-  } catch (const Error& error) {
-    if (error.kind() != ErrorKind::kernel) throw;
-    reason = error.what();
-  }
-  return reason;
+  return reason.empty() ? missing_module_reason(run, build, required.modules) : reason;
 }
 
 std::map<fs::path, fs::path> build_layers_for_case(const RunOptions& run, const CaseSpec& spec,
@@ -121,7 +170,11 @@ std::map<fs::path, fs::path> build_layers_for_case(const RunOptions& run, const 
       if (const std::string error = unknown_mount_option_error(kernel, topology.requirements.mount);
           !error.empty())
         fail(ErrorKind::input, "{}", error);
-      layers.with_modules(kernel, topology.requirements.modules);
+      const KernelBuild& with_modules = layers.with_modules(kernel, topology.requirements.modules);
+      if (!needs_ext4_disks(kernel)) continue;
+      const ImageBuild image = load_image(run.repository, topology.image);
+      layers.with_mountable_disks(with_modules, layers.with_packages(image, topology.requirements.packages));
+      if (const std::optional<Disk> disk = suite_disk(topology)) convert_suite_disk(run, disk->path, stop);
     }
     if (!topology.requirements.packages.empty())
       layers.with_packages(load_image(run.repository, topology.image), topology.requirements.packages);
@@ -135,7 +188,8 @@ std::map<fs::path, fs::path> build_layers_for_cases(const RunOptions& run,
   std::map<fs::path, fs::path> out;
   for (const RegisteredCase* one : cases) {
     const Requirements required = all_requirements_of(run, one->spec);
-    if ((!required.modules.empty() || !required.packages.empty() || !required.mount.empty()) &&
+    if ((!required.modules.empty() || !required.packages.empty() || !required.mount.empty() ||
+         any_kernel_needs_ext4(run, one->spec)) &&
         case_skip_reason(run, one->spec).empty())
       out.merge(build_layers_for_case(run, one->spec, stop));
   }

@@ -8,6 +8,7 @@
 
 #include "caseapi/case_spec.h"
 #include "cli/args.h"
+#include "cli/selection.h"
 #include "worker/run_options.h"
 
 namespace o2lab {
@@ -28,6 +29,9 @@ std::string common_kernel_for_cases(const RunOptions& run, const std::vector<con
 /// kernel of the run, that of the first case replaces it. Calls reject_unused_kernel_config() first.
 void assign_kernels_with_options(RunOptions& run, const std::vector<const RegisteredCase*>& cases,
                                  const StopFd& stop);
+
+/// Compiles a kernel for each case that the user has named and that would be skipped for a missing module.
+void assign_kernels_with_modules(const RunOptions& run, const CaseChoice& choice, const StopFd& stop);
 
 /// Returns why `kernel` cannot meet the requirements of the case; empty if it can.
 std::string unmet_requirement_reason(const RunOptions& run, const CaseSpec& spec, const std::string& kernel);

@@ -12,7 +12,7 @@
 #include "cli/remote_host.h"
 #include "kernel/builds.h"
 #include "kernel/custom_kernels.h"
-#include "kernel/kernel_ref.h"
+#include "kernel/kernel_argument.h"
 #include "run/admission.h"
 #include "run/run_trials.h"
 #include "script/script_case.h"
@@ -110,16 +110,19 @@ void load_cases() {
   if (const fs::path own = user_cases_dir(); !own.empty()) compile_and_load_cases(own, repository_root());
 }
 
+std::string kernel_option_error(std::string& text) try {
+  text = resolve_kernel_argument(text).name();
+  return "";
+} catch (const Error& error) {
+  return error.what();
+}
+
 void add_kernel_option(Args& args, std::string& kernel) {
   args.add(
           "--kernel", kernel,
-          "stock (Debian's kernel with the lab's fixes and membership patches), lab, debug, kasan or gcov; debian, debian-7.3 or just 7.3 for Debian's unpatched kernel; FLAVOUR@PART applies the membership patch series up to that part, and FLAVOUR@none applies no patch")
-      .shows_default()
-      .checked_by([](std::string& name) {
-        if (name.find('.') != std::string::npos && name.find_first_not_of("0123456789.") == std::string::npos)
-          name = KernelRef::debian(name).name();
-        return "";
-      });
+          "Your kernel: a source tree, a built tree, .deb or .rpm files, or a directory with vmlinuz and modules. Debian's kernel: debian, or a version such as 7.3 or 6.1.0-18-amd64. With the lab's fixes and membership patches: patched, lab, debug, kasan or gcov; FLAVOUR@PART ends the series at that part, and FLAVOUR@none applies no patch")
+      .shows_default(kernel == "stock" ? "patched" : kernel)
+      .checked_by(kernel_option_error);
 }
 
 void add_jobs_option(Args& args, int& jobs, const std::string& help) {

@@ -51,6 +51,8 @@ void normalize_run_options(RunOptions& run, CommandLine& line, bool supports_rem
 /// the working directory.
 void load_cases();
 
+/// The validator of an option that takes a kernel. Replaces `text` by the name of the kernel.
+std::string kernel_option_error(std::string& text);
 void add_kernel_option(Args& args, std::string& kernel);
 /// Declares -j and --jobs. The value "auto" is stored as 0.
 void add_jobs_option(Args& args, int& jobs, const std::string& help);

@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include <cstdlib>
+#include <cstring>
 
 #include "base/error.h"
 #include "base/user_text.h"
@@ -85,7 +86,9 @@ NightlyPlan read_plan(const fs::path& file) {
 const PlannedConfiguration& find_planned_configuration(const NightlyPlan& plan, const std::string& name) {
   std::vector<std::string> leg_names;
   for (const PlannedConfiguration& leg : plan.configurations) {
-    if (leg.name == name) return leg;
+    if (leg.name == name ||
+        (name.starts_with("patched") && leg.name == "stock" + name.substr(std::strlen("patched"))))
+      return leg;
     leg_names.push_back(leg.name);
   }
   fail(ErrorKind::input,

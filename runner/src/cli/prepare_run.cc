@@ -2,8 +2,6 @@
 #include "cli/prepare_run.h"
 
 #include <algorithm>
-#include <cstdlib>
-#include <set>
 
 #include "base/error.h"
 #include "base/installed.h"
@@ -13,14 +11,12 @@
 #include "caseapi/case_stacks.h"
 #include "cli/inputs.h"
 #include "cli/selection.h"
+#include "kernel/build_request.h"
 #include "kernel/builds.h"
-#include "kernel/custom_kernels.h"
-#include "kernel/kernel_builder.h"
+#include "kernel/cache.h"
 #include "kernel/kernel_ref.h"
 #include "kernel/node_builds.h"
 #include "reproducer/reproducer_file.h"
-#include "run/kernel_choice.h"
-#include "stack/topology_file.h"
 #include "worker/preflight.h"
 
 namespace o2lab {
@@ -32,8 +28,8 @@ constexpr uint64_t kMinFreeBytesForFirstBuild = 2ULL
 constexpr const char* kDefaultImageName = "default";    ///< the root image that every run needs
 
 void check_space_and_announce_first_build(const RunOptions& run, const std::string& image) {
-  if (kernel_is_built(run.repository, KernelRef(run.flavour).base().name()) &&
-      image_is_built(run.repository, image))
+  if (kernel_is_built(run.repository, run.flavour) || image_is_built(run.repository, image) ||
+      !has_build_recipes(run.repository))
     return;
   const fs::path cache = cache_dir();
   if (const uint64_t free = free_bytes(cache); free < kMinFreeBytesForFirstBuild)
@@ -43,22 +39,36 @@ void check_space_and_announce_first_build(const RunOptions& run, const std::stri
   fmt::print(stderr, "o2lab: building the kernel and the root image of the nodes in {}\n", cache.native());
 }
 
-/// The default image has no tools for GFS2. A case is skipped if its image is not built.
-bool image_can_run_gfs2(const RunOptions& run, const std::string& image) {
-  return image != kDefaultImageName && image_is_built(run.repository, image);
+/// The default image has no tools for GFS2.
+bool image_can_run_gfs2(const std::string& image) {
+  return image != kDefaultImageName;
 }
 
-void build_deferred_modules(const RunOptions& run, const std::string& name, const StopFd& stop) {
-  if (!kernel_is_built(run.repository, name)) return;
-  const KernelBuild before = load_kernel(run.repository, name);
-  if (!has_deferred_modules(before)) return;
-  fmt::print(stderr, "o2lab: adding gfs2.ko to the kernel {}\n", name);
-  KernelBuilder(run.repository, stop).build_deferred_modules(before, stderr);
-  if (load_kernel(run.repository, name).info.at("patches") != before.info.at("patches"))
-    fmt::print(
-        stderr,
-        "o2lab: the patches have changed since the last build: the kernel {} now has the current ones\n",
-        name);
+/// Updates a kernel that a case names for itself or for one node.
+void update_kernel_of_case(const RunOptions& run, const CaseSpec& spec, const KernelRef& kernel,
+                           bool needs_all_modules, const StopFd& stop) {
+  const KernelRef base = kernel.base();
+  const bool is_other = base != KernelRef(run.flavour).base();
+  const bool is_whole_compile = base.is_flavour() && base.name() != "stock";
+  if (!kernel.is_well_formed() ||
+      (is_other && is_whole_compile && !kernel_is_built(run.repository, base.name())))
+    return;
+  // With the source of the run, another flavour would be compiled from scratch, and stock cannot use a tree.
+  const std::string source = build_variable("KERNEL_SRC");
+  const bool keeps_source =
+      is_other && !source.empty() && (is_whole_compile || contains(source, "/") || fs::exists(source));
+  try {
+    update_kernel(run.repository, kernel.name(),
+                  {needs_all_modules, kernel.name() != effective_flavour(spec, run.flavour), keeps_source},
+                  stop, stderr);
+  } catch (const Error& error) {
+    // The variant of a built-in case may not apply to the user's source. That must not stop the other cases.
+    if (stop.raised() || !kernel.has_variant() || kernel.name() == run.flavour || is_case_file(spec.file))
+      throw;
+    fmt::print(stderr, "o2lab: warning: cannot build the kernel {}: {}\n", kernel.name(), error.what());
+    std::error_code ignored;
+    fs::remove(kernel.dir(run.repository), ignored);
+  }
 }
 
 bool mentions_gfs2(const std::string& text) {
@@ -78,7 +88,7 @@ bool script_mentions_gfs2(const fs::path& script) {
 
 bool may_load_gfs2(const RunOptions& run, const CaseSpec& spec) {
   const Topology topology = topology_of_case(spec, run.topology);
-  if (image_can_run_gfs2(run, topology.image) || is_reproducer(spec.file) ||
+  if (image_can_run_gfs2(topology.image) || is_reproducer(spec.file) ||
       std::ranges::any_of(topology.requirements.modules, mentions_gfs2))
     return true;
   // The source file of a C++ case has other cases too.
@@ -87,23 +97,12 @@ bool may_load_gfs2(const RunOptions& run, const CaseSpec& spec) {
          script_mentions_gfs2(spec.file);
 }
 
-void build_deferred_modules_for_case(const RunOptions& run, const CaseSpec& spec, const StopFd& stop) {
-  if (!may_load_gfs2(run, spec)) return;
-  for (const std::string& kernel : kernel_flavours_for_case(run, spec))
-    build_deferred_modules(run, kernel, stop);
-}
-
-void build_deferred_modules_for_cases(const RunOptions& run, const CaseChoice& cases, const StopFd& stop) {
-  for (const RegisteredCase* one : cases_selected_by(cases))
-    build_deferred_modules_for_case(run, one->spec, stop);
-}
-
 std::string kernel_mismatch_warning(const KernelBuild& main, const KernelBuild& other) {
   const KernelRef ref(other.flavour);
   const auto differs = [&](const char* key) {
     return main.info.value(key, nlohmann::json()) != other.info.value(key, nlohmann::json());
   };
-  if (ref.is_debian()) return "";
+  if (ref.is_external() || KernelRef(main.flavour).is_external()) return "";
   // A variant or an unpatched kernel has other patches on purpose.
   const bool same_patches_expected =
       has_patches(main) && !KernelRef(main.flavour).has_variant() && !ref.has_variant();
@@ -127,50 +126,47 @@ std::multimap<std::string, std::string> kernel_warnings_by_case(
   return out;
 }
 
-void prepare_run(const RunOptions& run, const StopFd& stop, const std::string& image) {
+void check_host_for_run(const RunOptions& run) {
   check_host_requirements(run.results_dir);
   if (run.accel == Accel::kvm) resolve(run.accel);  // fails before a long build if KVM is not usable
+}
+
+void prepare_host(const RunOptions& run, const StopFd& stop) {
+  check_host_for_run(run);
+  update_image(run.repository, kDefaultImageName, stop, stderr);
+}
+
+void prepare_run(const RunOptions& run, const StopFd& stop, const std::string& image) {
+  check_host_for_run(run);
   build_for_run(run, stop, image);
 }
 
 void build_for_run(const RunOptions& run, const StopFd& stop, const std::string& image) {
-  const std::string kernel = KernelRef(run.flavour).base().name();
-  if (!is_installed()) {
-    if (kernel == "custom" && has_kernel_config_variable())
-      build_kernel(run.repository, kernel, stop, stderr);
-    if (image_can_run_gfs2(run, image)) build_deferred_modules(run, run.flavour, stop);
-    return;
-  }
   check_space_and_announce_first_build(run, image);
-  build_kernel(run.repository, kernel, stop, stderr);
-  if (kernel != run.flavour) build_kernel(run.repository, run.flavour, stop, stderr);
-  build_image(run.repository, image, stop, stderr);
+  update_kernel(run.repository, run.flavour, {.needs_all_modules = image_can_run_gfs2(image)}, stop, stderr);
+  load_kernel(run.repository, run.flavour);
+  update_image(run.repository, image, stop, stderr);
 }
 
-void build_for_cases(const RunOptions& run, const CaseChoice& cases, const StopFd& stop) {
-  build_deferred_modules_for_cases(run, cases, stop);
-  std::set<std::string> kernels, images;
-  for (const RegisteredCase& one : all_cases()) {
-    if (!is_case_selected(cases, one)) continue;
-    kernels.merge(kernel_flavours_for_case(run, one.spec));
-    images.insert(find_topology(effective_topology_name(one.spec, run.topology)).image);
+void build_for_cases(const RunOptions& run, const std::vector<const RegisteredCase*>& cases,
+                     const StopFd& stop, BuildExtent extent) {
+  build_for_run(run, stop);
+  if (!has_build_recipes(run.repository)) return;
+  for (const RegisteredCase* one : cases) {
+    const CaseSpec& spec = one->spec;
+    if (!permanent_skip_reason(run, spec).empty()) continue;
+    const bool needs_all_modules = extent == BuildExtent::complete || may_load_gfs2(run, spec);
+    const KernelRef own(effective_flavour(spec, run.flavour));
+    update_kernel_of_case(run, spec, own, needs_all_modules, stop);
+    if (!kernel_is_built(run.repository, own.name()) || !missing_part_skip_reason(run, spec).empty())
+      continue;
+    for (const std::string& kernel : kernel_flavours_for_case(run, spec))
+      update_kernel_of_case(run, spec, KernelRef(kernel), needs_all_modules, stop);
+    update_image_of_case(run, spec, stop);
   }
-  kernels.erase(run.flavour);
-  for (const std::string& kernel : kernels)
-    if (is_debian_name(kernel)) ensure_kernel_built(run.repository, kernel, stop, stderr);
-  if (!is_installed()) return;
-  const char* series = std::getenv("SERIES");
-  const bool has_series = series == nullptr || std::string_view(series) != "none";
-  for (const std::string& kernel : kernels) {
-    const KernelRef ref(kernel);
-    if (ref.is_debian()) continue;
-    if (ref.has_variant() ? has_series && ref.base().name() == run.flavour
-                          : kernel_is_built(run.repository, kernel))
-      build_kernel(run.repository, kernel, stop, stderr);
-  }
-  images.erase(kDefaultImageName);
-  for (const std::string& image : images)
-    if (image_is_built(run.repository, image)) build_image(run.repository, image, stop, stderr);
+  // A nightly run prunes by its own --keep.
+  if (extent == BuildExtent::minimal && !keeps_existing_builds())
+    prune_cache_if_due(cache_dir(), run.repository);
 }
 
 }  // namespace o2lab

@@ -26,6 +26,7 @@ struct RunArguments : CaseChoice {
   std::string expected;  ///< --expected: the file of expected failures to use instead of cases/expected.toml
   Requirements requirements;  ///< --modules, --packages, …: added to every selected case
   bool fail_on_skip = false;
+  bool build_only = false;
   std::string resume_dir;                           ///< directory of the run to resume
   std::optional<HostClock::time_point> budget_end;  ///< when the time of --budget is used up
 

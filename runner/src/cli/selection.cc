@@ -20,6 +20,7 @@
 #include "cli/inputs.h"
 #include "kernel/builds.h"
 #include "kernel/kernel_ref.h"
+#include "kernel/node_builds.h"
 #include "reproducer/reproducer_file.h"
 #include "run/kernel_choice.h"
 #include "script/reproducer_case.h"
@@ -144,34 +145,58 @@ std::string missing_image_reason(const RunOptions& run_options, const CaseSpec& 
   return fmt::format("needs the {} image: {}", image, image_build_command(image));
 }
 
-void require_image(RunOptions run_options, const std::string& topology, const CaseSpec& spec) {
+void update_image_of_case(const RunOptions& run_options, const CaseSpec& spec, const StopFd& stop) {
+  if (spec.topology.empty()) return;
+  const std::string image = find_topology(spec.topology).image;
+  if (find_topology(effective_topology_name(spec, run_options.topology)).image == image)
+    update_image(run_options.repository, image, stop, stderr);
+}
+
+void require_image(RunOptions run_options, const std::string& topology, const CaseSpec& spec,
+                   const StopFd& stop) {
   run_options.topology = topology;
+  update_image(run_options.repository, "default", stop, stderr);
+  update_image_of_case(run_options, spec, stop);
   load_image(run_options.repository, "default");
   if (std::string reason = missing_image_reason(run_options, spec); !reason.empty())
     fail(ErrorKind::environment, "{}", reason);
 }
 
-std::string case_skip_reason(const RunOptions& run_options, const CaseSpec& spec) {
-  const fs::path& repository = run_options.repository;
+static bool is_kernel_available(const RunOptions& run_options, const std::string& kernel) {
+  // If the kernel of --kernel is missing, the whole run fails instead of skipping cases.
+  return kernel == run_options.flavour || kernel_is_built(run_options.repository, kernel);
+}
+
+std::string permanent_skip_reason(const RunOptions& run_options, const CaseSpec& spec) {
   if (std::string reason = servers_unavailable_reason(spec); !reason.empty()) return reason;
   if (spec.repro_only)
     return fmt::format("needs a kernel with its own patches: {} repro {}", invoked_program_name(),
                        fs::path(spec.file).parent_path().filename().native());
   const std::string& flavour = effective_flavour(spec, run_options.flavour);
-  // The kernel selected by --kernel counts as available: if it is missing, the whole run fails instead of
-  // skipping cases.
-  const auto is_available = [&](const std::string& one) {
-    return one == run_options.flavour || kernel_is_built(repository, one);
-  };
-  // If the case needs a membership patch that its kernel lacks, that reason is reported first. Building the
-  // other kernels that the case needs would not make it runnable.
-  if (is_available(flavour)) {
-    const KernelBuild kernel = load_kernel(repository, flavour);
-    for (const std::string& part : {tested_part(kernel, spec), spec.from_part})
-      if (std::string reason = missing_part_reason(kernel, part); !reason.empty()) return reason;
-  }
+  // The result of such a case would say nothing about the user's kernel.
+  if (const KernelRef own(flavour); KernelRef(run_options.flavour).is_external() && own.is_flavour() &&
+                                    !own.is_custom() && !is_case_file(spec.file))
+    return fmt::format("runs only with --kernel {}", flavour == "stock" ? "patched" : flavour);
+  return "";
+}
+
+std::string missing_part_skip_reason(const RunOptions& run_options, const CaseSpec& spec) {
+  const std::string& flavour = effective_flavour(spec, run_options.flavour);
+  if (!is_kernel_available(run_options, flavour)) return "";
+  const KernelBuild kernel = load_kernel(run_options.repository, flavour);
+  const std::string reason = missing_part_reason(kernel, tested_part(kernel, spec));
+  return reason.empty() ? missing_part_reason(kernel, spec.from_part) : reason;
+}
+
+std::string case_skip_reason(const RunOptions& run_options, const CaseSpec& spec) {
+  const fs::path& repository = run_options.repository;
+  const std::string& flavour = effective_flavour(spec, run_options.flavour);
+  // These reasons come first, because no further build would make the case runnable.
+  for (const auto reason_of : {permanent_skip_reason, missing_part_skip_reason})
+    if (std::string reason = reason_of(run_options, spec); !reason.empty()) return reason;
   for (const std::string& one : kernel_flavours_for_case(run_options, spec))
-    if (!is_available(one)) return fmt::format("needs the {} kernel: {}", one, kernel_build_command(one));
+    if (!is_kernel_available(run_options, one))
+      return fmt::format("needs the {} kernel: {}", one, kernel_build_command(one));
   for (const std::string& one : kernel_flavours_for_case(run_options, spec))
     if (std::string reason = unmet_requirement_reason(run_options, spec, one); !reason.empty()) return reason;
   if (std::string reason = missing_image_reason(run_options, spec); !reason.empty() || spec.stack.empty())

@@ -56,9 +56,15 @@ void report_omitted_cases(const CaseChoice& choice, std::string_view option = "-
 
 /// Returns why the image that the case needs is unavailable, or an empty string if it is available.
 std::string missing_image_reason(const RunOptions& run_options, const CaseSpec& spec);
-/// Throws ErrorKind::environment if the guest image for the nodes of this case is not built. This early check
-/// spares the user a kernel build that would be followed by the same error.
-void require_image(RunOptions run_options, const std::string& topology, const CaseSpec& spec);
+/// Calls update_image() for the image of the case, unless the topology of the run excludes the case.
+void update_image_of_case(const RunOptions& run_options, const CaseSpec& spec, const StopFd& stop);
+/// Builds the images for this case, and throws ErrorKind::environment if one is still unavailable.
+void require_image(RunOptions run_options, const std::string& topology, const CaseSpec& spec,
+                   const StopFd& stop);
+/// Returns why the case is skipped whatever is built; empty if there is no such reason.
+std::string permanent_skip_reason(const RunOptions& run_options, const CaseSpec& spec);
+/// Returns which part of the series the case needs and its kernel lacks; empty if none.
+std::string missing_part_skip_reason(const RunOptions& run_options, const CaseSpec& spec);
 /// Returns why `o2lab run` must skip the case on this host, for example because its kernel is not built.
 /// Returns an empty string if the case can run.
 std::string case_skip_reason(const RunOptions& run_options, const CaseSpec& spec);

@@ -7,6 +7,7 @@
 #include "base/installed.h"
 #include "cli/remote_host.h"
 #include "kernel/builds.h"
+#include "kernel/node_builds.h"
 #include "script/suite_case.h"
 #include "stack/topology_file.h"
 #include "worker/remote_command.h"
@@ -16,11 +17,12 @@ namespace o2lab {
 namespace {
 
 /// Returns the directory given by --suite. Throws if the directory is unusable, if --connect names a remote
-/// host, or if the "suite" image is not built. These checks run before the directory is copied.
-fs::path validated_suite_dir(const RunArguments& options) {
+/// host, or if the "suite" image cannot be built. These checks run before the directory is copied.
+fs::path validated_suite_dir(const RunArguments& options, const StopFd& stop) {
   fs::path dir = suite_directory(options.suite);
   if (parse_remote_host(options.run.libvirt_uri))
     fail(ErrorKind::input, "--suite is not supported with a remote --connect: run the command on that host");
+  update_image(options.run.repository, "suite", stop, stderr);
   load_image(options.run.repository, "suite");
   return dir;
 }
@@ -74,7 +76,7 @@ void validate_suite_options(const RunArguments& options) {
 
 ExternalSuite::ExternalSuite(const RunArguments& given, const StopFd& stop)
     : options_(given),
-      suite_dir_(validated_suite_dir(given)),
+      suite_dir_(validated_suite_dir(given, stop)),
       image_(suite_dir_, find_topology(given.run.topology.empty() ? "three-node" : given.run.topology),
              stop) {
   options_.patterns = {register_suite({suite_dir_, join_remote_command(given.command), given.node == "all",

@@ -176,7 +176,7 @@ Duration Cluster::boot_limit() const {
   bool slow = false;
   for (int node = 1; node <= plan_.nodes; ++node) {
     const std::string flavour = kernel_of(plan_, node).info.value("flavour", "");
-    slow = slow || flavour == "kasan" || flavour.starts_with("custom");
+    slow = slow || flavour == "kasan" || flavour == "binary" || flavour.starts_with("custom");
   }
   return (60s + 10s * plan_.nodes) * (slow ? 3 : 1);
 }

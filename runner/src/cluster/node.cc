@@ -13,6 +13,7 @@
 #include "cluster/line_probe_files.h"
 #include "cluster/topology.h"
 #include "console/trace_line.h"
+#include "kernel/layers.h"
 #include "vm/tsc.h"
 
 namespace o2lab {
@@ -80,7 +81,7 @@ NodeSpec spec_of(const NodePlan& plan) {
   spec.clock = plan.clock;
   spec.kernel = plan.kernel->boot;
   spec.initrd = plan.kernel->initrd;
-  spec.root_image = plan.image->root;
+  spec.root_image = root_disk_for(*plan.kernel, *plan.image);
   spec.modules_image = plan.kernel->modules;
   // loglevel=5 sends warnings to the console from the start, because a WARN (level 4) fails the case. Once
   // the node is up, init raises the level to everything but debug, because only the console log survives a

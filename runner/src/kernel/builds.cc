@@ -5,23 +5,19 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <cstdio>
-#include <cstdlib>
 
 #include "base/error.h"
 #include "base/installed.h"
-#include "base/shell_words.h"
 #include "base/strings.h"
+#include "kernel/build_request.h"
 #include "kernel/custom_kernels.h"
 #include "kernel/kernel_ref.h"
 
 namespace o2lab {
 
 namespace {
-
-constexpr std::array kKernelFlavours{"stock", "lab", "debug", "kasan", "gcov"};
 
 [[noreturn]] void fail_permission_denied(const fs::path& path) {
   fail(
@@ -40,26 +36,6 @@ bool exists_or_is_unreadable(const fs::path& path) {
 void require_known_flavour(const fs::path& repository, const std::string& flavour) {
   if (const std::string error = flavour_error(repository, flavour); !error.empty())
     fail(ErrorKind::input, "--kernel {}: {}", flavour, error);
-}
-
-/// Returns the Linux versions that kernel-config/versions lists.
-std::vector<std::string> debian_versions(const fs::path& repository) {
-  std::vector<std::string> out;
-  for (const std::string& line : split_lines(read_file_or_empty(repository / "kernel-config/versions"))) {
-    const std::string version = line.substr(0, line.find(' '));
-    if (!version.empty() && version[0] != '#' && std::ranges::count(out, version) == 0)
-      out.push_back(version);
-  }
-  return out;
-}
-
-std::string debian_name_error(const fs::path& repository, const KernelRef& kernel) {
-  if (kernel.has_variant())
-    return fmt::format("Debian's unpatched kernel has no variants: use {} or {}", kernel.base().name(),
-                       kernel.with_base("stock").name());
-  const std::vector<std::string> versions = debian_versions(repository);
-  if (std::ranges::count(versions, kernel.debian_version()) > 0) return "";
-  return fmt::format("no such version of Debian's kernel: use debian-{}", fmt::join(versions, ", debian-"));
 }
 
 fs::path require_readable_file(const fs::path& file, const std::string& remedy) {
@@ -88,26 +64,16 @@ nlohmann::json load_json(const fs::path& file, const std::string& remedy) {
 
 std::string flavour_error(const fs::path& repository, const std::string& flavour) {
   const KernelRef kernel(flavour);
-  const bool is_path = contains(flavour, "/");
   // KERNEL_LINK of kernel-config/build.sh can give a build any name.
   if (exists_or_is_unreadable(kernel.dir(repository) / "vmlinux")) return "";
-  const std::string base = kernel.base().name();
-  if (std::find(kKernelFlavours.begin(), kKernelFlavours.end(), base) != kKernelFlavours.end()) return "";
-  if (kernel.is_custom() && !is_path) return "";
-  if (kernel.base().is_debian() || kernel.has_debian_version_suffix())
-    return debian_name_error(repository, kernel);
-  if (!is_path && base.find_first_of("0123456789") != (base.starts_with('v') ? 1U : 0U))
-    return fmt::format("no such flavour: use one of {}, or debian for Debian's unpatched kernel",
-                       fmt::join(kKernelFlavours, ", "));
-  const std::string source = "KERNEL_SRC=" + shell_line({base});
-  const char* built = is_path ? "lab" : "stock";
-  return fmt::format(
-      "no such flavour, but a {}: {}{}", is_path ? "source" : "version",
-      is_installed()
-          ? fmt::format("put {} before the command instead", source)
-          : fmt::format("`make kernel KERNEL={0} {1}` builds the flavour {0} from it", built, source),
-      std::ranges::count(debian_versions(repository), base) > 0 ? "; the unpatched kernel is debian-" + base
-                                                                : "");
+  const KernelRef base = kernel.base();
+  if (base.is_binary() && kernel.has_variant())
+    return fmt::format("a binary kernel has no variants: use {}{}", base.name(),
+                       kernel.variant() == "latest" ? "" : " or patched@" + kernel.variant());
+  if (base.is_flavour() || !requested_variables(repository, base).empty()) return "";
+  if (base.has_debian_version_suffix() || base.name().find_first_of("0123456789") == 0)
+    return "not a version of Debian's kernel for amd64, such as 6.1.0-18-amd64: for any other kernel, give the path of its .deb or .rpm files";
+  return "no such flavour: use one of patched, lab, debug, kasan, gcov or debian, a version of Debian's kernel, or the path of a tree or package";
 }
 
 bool kernel_is_built(const fs::path& repository, const std::string& flavour) {
@@ -117,12 +83,11 @@ bool kernel_is_built(const fs::path& repository, const std::string& flavour) {
 
 std::string default_kernel(const fs::path& repository) {
   if (has_kernel_config_variable()) return "custom";
-  if (is_installed()) {
-    // The flavour stock needs Debian's prebuilt kernel, so it cannot be built from a user's tree.
-    const char* source = std::getenv("KERNEL_SRC");
-    std::error_code error;
-    return source != nullptr && fs::exists(source, error) ? "lab" : "stock";
-  }
+  const std::string source = build_variable("KERNEL_SRC");
+  // The flavour stock needs Debian's prebuilt kernel, so it cannot be built from a user's tree.
+  if (contains(source, "/") || exists_or_is_unreadable(source)) return "lab";
+  if (std::string last = recorded_default_kernel(repository); source.empty() && !last.empty()) return last;
+  if (is_installed() || !source.empty()) return "stock";
   const fs::path builds = KernelRef::links_dir(repository);
   for (const char* flavour : {"stock", "lab", "custom"})
     if (exists_or_is_unreadable(builds / flavour)) return flavour;
@@ -166,8 +131,8 @@ std::string missing_part_reason(const KernelBuild& build, const std::string& par
   if (is_unpatched ? is_user_tree : info.value("parts", json::array()).empty()) {
     // Older builds do not record found_parts, and neither do builds of a series without part headings.
     if (!info.contains("found_parts")) return {};
-    return fmt::format("needs part {} of the series, which the source of kernel {} does not have", part,
-                       build.flavour);
+    return fmt::format("needs part {} of the series, which {}kernel {} does not have", part,
+                       info.contains("binary") ? "" : "the source of ", build.flavour);
   }
   return fmt::format("needs part {} of the series; kernel {} was built without {}", part, build.flavour,
                      is_unpatched ? "a patch" : "it");

@@ -5,12 +5,12 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <optional>
 
 #include "base/error.h"
 #include "base/sha256.h"
 #include "base/strings.h"
+#include "kernel/build_request.h"
 #include "kernel/build_script.h"
 #include "kernel/kernel_ref.h"
 
@@ -35,35 +35,16 @@ void reject_unlisted_options(const KernelBuild& kernel, const KernelOptions& opt
           name, kernel.flavour);
 }
 
-bool is_variable_set(const char* name) {
-  const char* value = std::getenv(name);
-  return value != nullptr && value[0] != '\0';
-}
-
-/// Returns the variables with which a build gets the source and the patches of `kernel`, unless the user has
-/// set them.
-BuildVariables source_variables_of(const fs::path& repository, const KernelRef& kernel) {
-  if (kernel.is_debian()) return {{"KERNEL_SRC", kernel.debian_version()}};
-  if (!kernel_is_built(repository, kernel.base().name())) return {};
-  const KernelBuild build = load_kernel(repository, kernel.base().name());
-  BuildVariables out;
-  if (!is_variable_set("KERNEL_SRC")) out["KERNEL_SRC"] = source_of(build);
-  // The path of the default series may belong to another checkout that made the same build.
-  const std::string series = build.info.value("series", "");
-  if (!is_variable_set("SERIES") && !series.ends_with("/kernel-config/patches/series"))
-    out["SERIES"] = series;
-  return out;
-}
-
 /// Writes build/flavours/custom-HASH and returns the name of that flavour.
 std::string define_custom_flavour(const fs::path& repository, const std::string& base,
-                                  const KernelOptions& options, const std::set<std::string>& modules) {
+                                  const std::string& owner, const KernelOptions& options,
+                                  const std::set<std::string>& modules) {
   const fs::path dir = repository / "build/flavours";
   // A flavour that is derived from a custom-HASH repeats its definition. Of two values, the later one wins.
   std::string text = base.starts_with("custom-") ? read_file_or_empty(dir / base) : "base " + base + "\n";
   for (const auto& [name, value] : options) text += fmt::format("{}={}\n", name, value);
   for (const std::string& module : modules) text += fmt::format("module {}\n", module);
-  std::string flavour = fmt::format("custom-{:.8}", sha256_of(text));
+  std::string flavour = fmt::format("custom-{:.8}", sha256_of(text + owner));
   std::error_code error;
   fs::create_directories(dir, error);
   const fs::path partial = dir / fmt::format(".{}", ::getpid());
@@ -94,7 +75,7 @@ std::string too_many_cpus_reason(const KernelBuild& kernel, int cpus) {
 }
 
 bool has_kernel_config_variable() {
-  return is_variable_set("KERNEL_CONFIG");
+  return !build_variable("KERNEL_CONFIG").empty();
 }
 
 void reject_unused_kernel_config(const std::vector<std::string>& kernels) {
@@ -122,22 +103,41 @@ std::string build_kernel_with_options(const fs::path& repository, const std::str
   // The existing build of the flavour custom may be from another KERNEL_CONFIG.
   const bool may_be_stale = base.name() == "custom" && has_kernel_config_variable();
   const std::string sample = kernel_is_built(repository, kernel) ? kernel : base.name();
-  std::string base_flavour = base.is_debian() ? "stock" : base.name();
   if (!may_be_stale && kernel_is_built(repository, sample)) {
     const KernelBuild build = load_kernel(repository, sample);
     if (unmet_option_reason(build, options).empty()) {
       reject_unlisted_options(build, options);
       return kernel;
     }
-    base_flavour = build.info.value("flavour", base_flavour);
   }
-  const KernelRef custom(
-      define_custom_flavour(repository, base_flavour == "stock" ? "lab" : base_flavour, options, modules));
-  // On the remote host of --connect, a kernel is a copied directory and not a link. It must not be rebuilt.
+  // The user has asked for one particular binary, so a case that needs other options is skipped.
+  if (base.is_binary() &&
+      !(base.is_debian() &&
+        contains(read_file_or_empty(repository / "kernel-config/versions").insert(0, "\n"),
+                 "\n" + base.debian_version() + " ")))
+    return kernel;
+  return build_custom_kernel(repository, kernel, options, modules, stop, progress);
+}
+
+std::string build_custom_kernel(const fs::path& repository, const std::string& kernel,
+                                const KernelOptions& options, const std::set<std::string>& modules,
+                                const StopFd& stop, std::FILE* progress) {
+  const KernelRef ref(kernel), base = ref.base();
+  BuildVariables variables = effective_variables(repository, base);
+  if (base.is_debian()) variables = {{"KERNEL", "stock"}, {"KERNEL_SRC", base.debian_version()}};
+  if (variables.empty()) {
+    const KernelBuild build = load_kernel(repository, base.name());
+    variables = {{"KERNEL", build.info.value("flavour", "lab")},
+                 {"KERNEL_SRC", source_of(build)},
+                 {"SERIES", build.info.value("series", "")}};
+  }
+  const std::string base_flavour = variables["KERNEL"];
+  // Two trees in one run must not share a link.
+  const std::string owner = base.is_from_files() ? base.name() : "";
+  const KernelRef custom(define_custom_flavour(repository, base_flavour == "stock" ? "lab" : base_flavour,
+                                               owner, options, modules));
   const KernelRef out = base.is_debian() ? custom.with_variant("none") : ref.with_base(custom.name());
-  std::error_code ignored;
-  if (fs::is_directory(fs::symlink_status(out.dir(repository), ignored))) return out.name();
-  BuildVariables variables = source_variables_of(repository, base);
+  if (is_copied_build(out.dir(repository))) return out.name();
   variables["KERNEL"] = custom.name();
   run_patch_script(repository, {"kernel-config/build.sh"}, variables, stop, progress);
   return out.name();

@@ -29,6 +29,11 @@ std::string build_kernel_with_options(const fs::path& repository, const std::str
                                       const KernelOptions& options, const std::set<std::string>& modules,
                                       const StopFd& stop, std::FILE* progress);
 
+/// Like build_kernel_with_options(), but always builds the flavour custom-HASH.
+std::string build_custom_kernel(const fs::path& repository, const std::string& kernel,
+                                const KernelOptions& options, const std::set<std::string>& modules,
+                                const StopFd& stop, std::FILE* progress);
+
 /// True if the environment variable KERNEL_CONFIG names the configuration of the flavour custom.
 bool has_kernel_config_variable();
 /// Throws ErrorKind::input if KERNEL_CONFIG is set and none of the kernels of a command is built from it.

@@ -3,11 +3,12 @@
 
 #include <fmt/ranges.h>
 
-#include <cstdlib>
 #include <sstream>
 
 #include "base/error.h"
+#include "base/installed.h"
 #include "base/strings.h"
+#include "kernel/build_request.h"
 #include "kernel/builds.h"
 
 namespace o2lab {
@@ -28,14 +29,6 @@ std::vector<SeriesPatch> parse_patch_list(const std::string& output) {
   return patches;
 }
 
-/// Returns the KERNEL_SRC that builds from the same source again, which may be newer than the recorded one.
-std::string source_for_rebuild(const KernelBuild& build) {
-  const nlohmann::json source = build.info.value("source", nlohmann::json::object());
-  const std::string recorded = source.value("recorded", "");
-  const std::string version = source.value("version", "");
-  return source_of(build) + (recorded.empty() || recorded == version ? "" : "@" + version);
-}
-
 }  // namespace
 
 bool has_deferred_modules(const KernelBuild& kernel) {
@@ -43,23 +36,31 @@ bool has_deferred_modules(const KernelBuild& kernel) {
 }
 
 std::string KernelBuilder::chosen_source() const {
-  const char* from_environment = std::getenv("KERNEL_SRC");
-  return source_.value_or(from_environment == nullptr ? "" : from_environment);
+  return source_.value_or(build_variable("KERNEL_SRC"));
 }
 
 BuildVariables KernelBuilder::source_variables(const std::string& flavour) const {
-  std::string source = chosen_source();
   const KernelRef base = KernelRef(flavour).base();
-  if (source.empty() && fs::exists(base.dir(repository_) / "build.json"))
-    source = source_for_rebuild(load_kernel(repository_, base.name()));
-  if (source.empty() && !source_) return {};
-  return {{"KERNEL_SRC", source}};
+  BuildVariables request = requested_variables(repository_, base);
+  if (request.contains(kKernelFilesVariable)) {
+    const fs::path path = split_at(request[kKernelFilesVariable], '\t').at(0);
+    if (!fs::exists(path / ".config") || !fs::exists(path / "Makefile"))
+      fail(
+          ErrorKind::input,
+          "{}: this command applies patches, but a binary kernel has no source: give --kernel a source tree or a Debian version",
+          path.native());
+    request["KERNEL_SRC"] = fs::is_symlink(path / "source") ? path / "source" : path;
+  }
+  preserve_build_request(repository_, base);
+  if (base.is_from_files())
+    return {{"KERNEL", "lab"}, {"KERNEL_SRC", request["KERNEL_SRC"]}, {"KERNEL_LINK", base.name()}};
+  return {{"KERNEL", flavour},
+          {"KERNEL_SRC", chosen_source().empty() ? request["KERNEL_SRC"] : chosen_source()}};
 }
 
 std::string KernelBuilder::run_build_sh(const std::string& mode, BuildVariables variables,
                                         const std::string& series, std::FILE* progress) const {
-  variables.merge(
-      source_variables(variables.contains("KERNEL") ? variables["KERNEL"] : default_kernel(repository_)));
+  variables.merge(source_variables(variables.extract("KERNEL").mapped()));
   if (!series.empty()) variables["SERIES"] = fs::absolute(series).native();
   return run_build_script(repository_, {kKernelBuildScript, mode}, variables, stop_, progress);
 }
@@ -72,9 +73,11 @@ std::string KernelBuilder::run_try_sh(const std::string& step, const PostingBase
                           variables, stop_, progress);
 }
 
-std::vector<SeriesPart> KernelBuilder::list_parts(const std::string& series) const {
+std::vector<SeriesPart> KernelBuilder::list_parts(const std::string& flavour,
+                                                  const std::string& series) const {
   std::vector<SeriesPart> parts;
-  std::istringstream in(run_build_sh("--parts", {}, series, nullptr));
+  std::istringstream in(
+      run_build_sh("--parts", {{"KERNEL", KernelRef(flavour).base().name()}}, series, nullptr));
   SeriesPart part;
   while (std::getline(in, part.name, '\t') && in >> part.patch_count && in.ignore() &&
          std::getline(in, part.title))
@@ -92,29 +95,24 @@ std::vector<SeriesPatch> KernelBuilder::list_series_files(const std::string& ser
                                            {{"SERIES", fs::absolute(series).native()}}, stop_, nullptr));
 }
 
-void KernelBuilder::build(const KernelRef& kernel, std::FILE* progress) const {
-  if (kernel.has_variant()) {
-    run_build_script(repository_, {"kernel-config/variant.sh", kernel.name()},
-                     source_variables(kernel.name()), stop_, progress);
-    return;
+void KernelBuilder::build(const KernelRef& kernel, BuildVariables variables, std::FILE* progress) const {
+  if (const std::string series = build_variable("SERIES");
+      kernel.is_from_files() && !series.empty() && series != "none")
+    fail(
+        ErrorKind::input,
+        "SERIES={}: a kernel that is given by its path gets no patches: unset SERIES, or give the tree as KERNEL_SRC",
+        series);
+  std::vector<std::string> command{kKernelBuildScript};
+  if (variables.contains(kKernelFilesVariable)) {
+    command = split_at(variables[kKernelFilesVariable], '\t');
+    command.insert(command.begin(), {"kernel-config/binary.sh", kernel.name()});
+    variables = {{"O2LAB_PROGRAM", invoked_program_name()}};
+  } else if (kernel.has_variant()) {
+    command = {"kernel-config/variant.sh", kernel.with_base(variables["KERNEL"]).name(), kernel.name()};
+  } else {
+    variables["KERNEL_LINK"] = kernel.name();
   }
-  // A flavour custom-HASH keeps the source of the kernel from which it was derived.
-  BuildVariables variables =
-      kernel.name().starts_with("custom-") ? source_variables(kernel.name()) : BuildVariables();
-  variables["KERNEL"] = kernel.name();
-  if (source_) variables["KERNEL_SRC"] = *source_;
-  run_build_script(repository_, {kKernelBuildScript}, variables, stop_, progress);
-}
-
-void KernelBuilder::build_deferred_modules(const KernelBuild& kernel, std::FILE* progress) const {
-  run_build_script(repository_, {kKernelBuildScript},
-                   {{"KERNEL", "stock"},
-                    {"KERNEL_LINK", kernel.flavour},
-                    {"KERNEL_SRC", source_for_rebuild(kernel)},
-                    {"SERIES", kernel.info.value("series", "")},
-                    {"FIXES", "all"},
-                    {"O2LAB_MINIMAL", ""}},
-                   stop_, progress);
+  run_patch_script(repository_, command, variables, stop_, progress);
 }
 
 void KernelBuilder::build_prefixes(const std::string& flavour, const std::string& series,
@@ -156,10 +154,13 @@ void KernelBuilder::build_modules(const ModuleRecipe& recipe, const KernelRef& l
 
 void KernelBuilder::build_tree(const std::string& flavour, const fs::path& tree, const KernelRef& link,
                                std::FILE* progress) const {
-  run_build_script(
-      repository_, {kKernelBuildScript},
-      {{"KERNEL", flavour}, {"KERNEL_SRC", tree.native()}, {"SERIES", "none"}, {"KERNEL_LINK", link.name()}},
-      stop_, progress);
+  run_build_script(repository_, {kKernelBuildScript},
+                   {{"KERNEL", flavour},
+                    {"KERNEL_SRC", tree.native()},
+                    {"SERIES", "none"},
+                    {"KERNEL_LINK", link.name()},
+                    {kOnDemandVariable, "yes"}},
+                   stop_, progress);
 }
 
 void KernelBuilder::apply_posting(const PostingBase& base, const fs::path& posting_dir,

@@ -14,6 +14,9 @@ namespace o2lab {
 
 struct KernelBuild;
 
+/// Tells the scripts that the user has not requested this build, so they do not store its variables.
+inline constexpr const char* kOnDemandVariable = "O2LAB_ON_DEMAND";
+
 /// Returns true if the kernel lacks gfs2.ko, because `make lab-test` or `make smoke` did not need it
 /// (kernel-config/lib/minimal.sh).
 bool has_deferred_modules(const KernelBuild& kernel);
@@ -60,7 +63,7 @@ class KernelBuilder {
   const fs::path& repository() const { return repository_; }
 
   /// Lists the parts of a series. Throws ErrorKind::input if the series has no patch.
-  std::vector<SeriesPart> list_parts(const std::string& series) const;
+  std::vector<SeriesPart> list_parts(const std::string& flavour, const std::string& series) const;
   /// Lists the lab's fixes and the membership patch series, each patch in the version that fits the flavour's
   /// source.
   std::vector<SeriesPatch> list_patches(const std::string& flavour) const;
@@ -68,10 +71,8 @@ class KernelBuilder {
   /// mailbox or a directory of patches, remarks about omitted mails go to stderr.
   std::vector<SeriesPatch> list_series_files(const std::string& series) const;
 
-  /// Builds a kernel as `make kernel` does.
-  void build(const KernelRef& kernel, std::FILE* progress) const;
-  /// Builds `kernel` again from the same source and series, with the modules that its build has deferred.
-  void build_deferred_modules(const KernelBuild& kernel, std::FILE* progress) const;
+  /// Builds a kernel from the variables of a request (build_request.h).
+  void build(const KernelRef& kernel, BuildVariables variables, std::FILE* progress) const;
   /// Builds the modules of every prefix of the series, as KernelRef::with_prefixes() of the flavour. The
   /// first build may take minutes.
   void build_prefixes(const std::string& flavour, const std::string& series, std::FILE* progress) const;
@@ -94,7 +95,8 @@ class KernelBuilder {
  private:
   /// Returns the source that the caller or the user has chosen; empty if neither has.
   std::string chosen_source() const;
-  /// Returns KERNEL_SRC for a build: the chosen source, or else the source of the flavour's existing build.
+  /// Returns KERNEL and KERNEL_SRC for a build with other patches. The source is the chosen one, or else the
+  /// one that was last requested. Throws ErrorKind::input for a kernel without a source.
   BuildVariables source_variables(const std::string& flavour) const;
   std::string run_build_sh(const std::string& mode, BuildVariables variables, const std::string& series,
                            std::FILE* progress) const;

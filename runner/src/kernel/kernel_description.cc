@@ -5,6 +5,7 @@
 #include <map>
 #include <vector>
 
+#include "base/strings.h"
 #include "kernel/builds.h"
 
 namespace o2lab {
@@ -14,6 +15,9 @@ namespace {
 std::string source_description(const KernelBuild& build, const nlohmann::json& source) {
   const std::string version = source.value("version", "");
   if (version.empty()) return "Linux " + build.release;
+  if (source.value("kind", "") == "binary")
+    return fmt::format("Linux {} from {}", build.release,
+                       fs::path(source.value("path", "")).filename().native());
   // The package version "6.12.122-1~deb12u1" begins with the upstream version.
   if (source.value("kind", "") == "debian") return "Debian " + version.substr(0, version.find('-'));
   return fmt::format("Linux {} from {}", version, fs::path(source.value("path", "")).filename().native());
@@ -50,6 +54,9 @@ std::string describe(const KernelBuild& build) {
   const nlohmann::json info = build.info.is_object() ? build.info : nlohmann::json::object();
   const nlohmann::json source = info.value("source", nlohmann::json::object());
   std::string text = (build.has_prefixes ? "prefixes of " : "") + source_description(build, source);
+  if (source.value("kind", "") == "binary") return text;
+  if (contains(build.release, "-rt-")) text += " rt";
+  if (contains(build.release, "-cloud-")) text += " cloud";
   const std::vector<std::string> groups = patch_groups(info);
   for (const std::string& group : groups) text += " + " + group;
   // A user's tree may contain any change, so it is not called unpatched.

@@ -34,8 +34,8 @@ std::string unpatched_name_of(const KernelBuild& build) {
 }
 
 bool refers_to_build(const std::string& name, const KernelBuild& build) {
-  if (name == build.flavour) return true;
   const KernelRef kernel(name);
+  if (kernel.name() == build.flavour) return true;
   if (kernel == KernelRef("stock").with_variant("none")) return is_debian_name(build.flavour);
   return kernel.is_debian() && is_debian_stock(build) && !has_patches(build) &&
          source_of(build) == kernel.debian_version();

@@ -46,14 +46,12 @@ TEST(KernelName, ImpossibleNamesHaveAnError) {
   write_file(repository.path() / "build/kernel/mine/vmlinux", "");
   const auto error = [&](const char* name) { return kernel_name_error(repository.path(), name); };
   for (const char* name : {"stock", "debian", "debian-6.1", "debian-7.3", "debug@none", "stock@fixes",
-                           "stock@05", "stock@fence-late", "mine"})
+                           "stock@05", "stock@fence-late", "mine", "patched@05", "7.3", "debian-5.10"})
     EXPECT_EQ(error(name), "") << name;
   EXPECT_THAT(error("stokc"), HasSubstr("no such flavour"));
   EXPECT_THAT(error("stock@nonne"), HasSubstr("no such variant"));
-  EXPECT_THAT(error("debian-5.10"),
-              HasSubstr("no such version of Debian's kernel: use debian-7.3, debian-6.12"));
-  EXPECT_THAT(error("debian@05"), HasSubstr("has no variants: use debian or stock@05"));
-  EXPECT_THAT(error("7.3"), HasSubstr("the unpatched kernel is debian-7.3"));
+  EXPECT_THAT(error("debian-bookworm"), HasSubstr("not a version of Debian's kernel"));
+  EXPECT_THAT(error("debian@05"), HasSubstr("has no variants: use debian or patched@05"));
 }
 
 }  // namespace kernel_name_test

@@ -4,12 +4,46 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <cctype>
 
 #include "base/pattern.h"
 #include "base/strings.h"
 
 namespace o2lab {
+
+namespace {
+
+/// Matches 6.1, 6.1.76, the package version 6.1.76-1~bpo11+1, and the releases 6.1.0-18-amd64
+/// and 6.12.9+bpo-rt-amd64.
+bool is_debian_kernel_version(const std::string& text) {
+  static const Pattern version(
+      R"([0-9]+\.[0-9]+(\.[0-9]+)?((~rc[0-9]+)?-[0-9]+([+~][+~.0-9a-z]+)?|[-+][-+.0-9a-z]*amd64)?)");
+  return text.size() < 100 && version.match_whole(text).has_value();
+}
+
+std::string stored_kernel_name(std::string name) {
+  if (name == "patched" || name.starts_with("patched@")) return name.replace(0, name.find('@'), "stock");
+  // This runs for each case before main() starts, so the usual names must not need a regular expression.
+  if (!contains(name, ".") || name.size() > 100) return name;
+  static const Pattern spelling(R"((?:linux-image-|v|[0-9]+\.[0-9]+@)?(.*?)(-unsigned)?)");
+  const auto match = spelling.match_whole(name);
+  return match && is_debian_kernel_version(match->groups[1]) ? KernelRef::debian(match->groups[1]).name()
+                                                             : name;
+}
+
+}  // namespace
+
+KernelRef::KernelRef(std::string name) : name_(stored_kernel_name(std::move(name))) {}
+
+KernelRef KernelRef::for_files(bool is_source, const std::string& file_name, const std::string& hash) {
+  static const Pattern essence(R"((?:linux-[a-z]+-|vmlinuz-)?(.*?)(_[0-9].*deb|\.(deb|rpm|tar.*))?)");
+  const auto match = essence.match_whole(file_name);
+  std::string label = (match ? match->groups[1] : file_name).substr(0, 32);
+  std::ranges::replace_if(
+      label, [](unsigned char c) { return std::isalnum(c) == 0 && c != '.'; }, '-');
+  return KernelRef(fmt::format("{}-{}-{:.6}", is_source ? "tree" : "binary", label, hash));
+}
 
 KernelRef KernelRef::debian(const std::string& version) {
   return KernelRef(version == kDefaultDebianVersion ? "debian" : "debian-" + version);
@@ -25,7 +59,7 @@ fs::path KernelRef::links_dir(const fs::path& repository) {
 
 bool KernelRef::is_well_formed() const {
   const auto is_allowed = [](char c) {
-    return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '-' || c == '.' || c == '@';
+    return std::isalnum(static_cast<unsigned char>(c)) != 0 || contains("-._+~@", {&c, 1});
   };
   return std::ranges::count(name_, '@') <= 1 && !name_.ends_with('@') &&
          std::ranges::all_of(name_, is_allowed);
@@ -52,10 +86,23 @@ bool KernelRef::has_debian_version_suffix() const {
 }
 
 std::string KernelRef::debian_version() const {
-  static const Pattern with_version(R"(debian-([0-9]+\.[0-9]+))");
   if (name_ == "debian") return kDefaultDebianVersion;
-  const auto match = with_version.match_whole(name_);
-  return match ? match->groups[1] : "";
+  const std::string version = name_.substr(name_.find('-') + 1);
+  return has_debian_version_suffix() && is_debian_kernel_version(version) ? version : "";
+}
+
+bool KernelRef::is_flavour() const {
+  constexpr std::array<std::string_view, 5> kFlavours{"stock", "lab", "debug", "kasan", "gcov"};
+  return std::ranges::count(kFlavours, name_) > 0 ||
+         (name_.starts_with("custom") && is_custom() && !has_variant());
+}
+
+bool KernelRef::is_from_files() const {
+  return name_.starts_with("tree-") || name_.starts_with("binary-");
+}
+
+bool KernelRef::is_binary() const {
+  return is_debian() || name_.starts_with("binary-");
 }
 
 bool KernelRef::is_custom() const {
@@ -87,9 +134,9 @@ KernelRef KernelRef::with_base(const std::string& flavour) const {
 
 KernelRef KernelRef::resolved_for(const KernelRef& case_kernel) const {
   if (!is_relative()) return *this;
-  if (!case_kernel.is_debian()) return with_base(case_kernel.name());
-  // Debian's kernel has no variants of its own. It is the flavour stock without patches.
-  return variant() == "none" ? case_kernel : with_base("stock");
+  if (case_kernel.is_external() && variant() == "none") return case_kernel;
+  // A binary kernel has no variants of its own.
+  return with_base(case_kernel.is_binary() ? "stock" : case_kernel.name());
 }
 
 KernelRef KernelRef::with_prefixes() const {

@@ -19,13 +19,18 @@ inline constexpr const char* kDefaultDebianVersion = "6.12";
 ///     FLAVOUR           a configuration (stock, lab, debug, ...) with all of the lab's patches
 ///     FLAVOUR@VARIANT   the same configuration with other patches (kernel-config/variant.sh)
 ///     @VARIANT          for one node of a case: a variant of the kernel of the other nodes
-///     debian[-VERSION]  Debian's unpatched kernel
+///     debian[-VERSION]  Debian's binary kernel: 6.1, a package version, or a release as in `uname -r`
 ///
+/// kernel_argument.h makes the names tree-… and binary-… for the user's own files.
 /// Commands derive further names for their own builds. Every name but @VARIANT is also the name of a link in
 /// build/kernel. Names are stored in results and bundles, so their spelling must not change.
 class KernelRef {
  public:
-  explicit KernelRef(std::string name) : name_(std::move(name)) {}
+  /// Replaces other spellings by the stored one: patched by stock, and 6.1.0-18-amd64 by
+  /// debian-6.1.0-18-amd64.
+  explicit KernelRef(std::string name);
+  /// Returns the name for a source or for a binary kernel in the user's files. `hash` identifies their paths.
+  static KernelRef for_files(bool is_source, const std::string& file_name, const std::string& hash);
   /// Returns Debian's unpatched kernel of this Linux version.
   static KernelRef debian(const std::string& version);
   /// Returns the temporary build that the bisection in process `pid` makes for one step.
@@ -39,7 +44,7 @@ class KernelRef {
   /// repository.
   fs::path dir(const fs::path& repository = {}) const { return links_dir(repository) / name_; }
 
-  /// True if the name has a valid syntax: letters, digits, "-" and ".", and at most one "@" that has a
+  /// True if the name has a valid syntax: letters, digits, "-._+~", and at most one "@" that has a
   /// variant after it.
   bool is_well_formed() const;
   /// Returns the kernel without its variant: stock for stock@05.
@@ -56,8 +61,14 @@ class KernelRef {
   std::string debian_version() const;
   /// True for the flavours with a configuration from the user, custom and custom-HASH, and their variants.
   bool is_custom() const;
-  /// True if commands build this kernel when they need it. Such a build compiles only modules.
-  bool is_built_on_demand() const { return has_variant() || is_debian(); }
+  /// True for stock, lab and the other flavours, without a variant.
+  bool is_flavour() const;
+  /// True for the names of for_files().
+  bool is_from_files() const;
+  /// True if the lab compiles nothing of this kernel.
+  bool is_binary() const;
+  /// True for a kernel that is tested as the user has it, without the lab's patches.
+  bool is_external() const { return !has_variant() && (is_debian() || is_from_files()); }
   /// True for the flavours debug (lockdep) and kasan, and for their variants.
   bool is_instrumented() const;
   /// True for the flavour kasan and for every name that is derived from it.

@@ -13,10 +13,10 @@ TEST(KernelRef, SplitsFlavourAndVariant) {
   EXPECT_EQ(kernel.base().name(), "debug");
   EXPECT_EQ(kernel.variant(), "fence-late");
   EXPECT_EQ(kernel.with_base("lab").name(), "lab@fence-late");
-  EXPECT_TRUE(kernel.is_built_on_demand());
+  EXPECT_FALSE(kernel.is_flavour());
   EXPECT_TRUE(kernel.is_instrumented());
   EXPECT_FALSE(KernelRef("stock").has_variant());
-  EXPECT_FALSE(KernelRef("stock").is_built_on_demand());
+  EXPECT_TRUE(KernelRef("stock").is_flavour());
 }
 
 TEST(KernelRef, ParsesTheVersionOfDebian) {
@@ -57,6 +57,32 @@ TEST(KernelRef, LinkNamesKeepTheirSpelling) {
   EXPECT_EQ(KernelRef::for_bisection(42, "7").name(), "bisect-42-7");
   EXPECT_EQ(KernelRef("bisect-42-7-prefixes").bisection_pid(), 42);
   EXPECT_EQ(KernelRef("bisect-mine").bisection_pid(), std::nullopt);
+}
+
+TEST(KernelRef, OtherSpellingsGetTheStoredName) {
+  for (const auto& [text, name] : std::vector<std::pair<const char*, const char*>>{
+           {"patched", "stock"},
+           {"patched@05", "stock@05"},
+           {"patched-mine", "patched-mine"},
+           {"6.12", "debian"},
+           {"v7.3", "debian-7.3"},
+           {"6.1.76", "debian-6.1.76"},
+           {"6.1@6.1.76-1", "debian-6.1.76-1"},
+           {"7.3.8-1~bpo13+1", "debian-7.3.8-1~bpo13+1"},
+           {"6.12.100+deb12-rt-amd64", "debian-6.12.100+deb12-rt-amd64"},
+           {"linux-image-6.1.0-18-amd64-unsigned", "debian-6.1.0-18-amd64"}})
+    EXPECT_EQ(KernelRef(text).name(), name);
+  for (const char* other : {"5.15.0-91-generic", "6.1.0-18-arm64", "6.8.12-4-pve",
+                            "5.15.0-200.131.27.el9uek.x86_64", "debian-6.1-prefixes"})
+    EXPECT_FALSE(KernelRef(other).is_debian()) << other;
+}
+
+TEST(KernelRef, NamesForFilesAreWellFormed) {
+  EXPECT_EQ(KernelRef::for_files(false, "linux-image-6.1.0-18-amd64_6.1.76-1_amd64.deb", "0123456789").name(),
+            "binary-6.1.0-18-amd64-012345");
+  const KernelRef tree = KernelRef::for_files(true, "Ann's tree@work", "0123456789");
+  EXPECT_EQ(tree.name(), "tree-Ann-s-tree-work-012345");
+  EXPECT_EQ(KernelRef("@none").resolved_for(tree), tree);
 }
 
 }  // namespace o2lab::kernel_ref_test

@@ -55,4 +55,33 @@ const KernelBuild& LayerBuilder::with_modules(const KernelBuild& base, const std
   return kernels_[copy] = std::move(kernel);
 }
 
+bool needs_ext4_disks(const KernelBuild& kernel) {
+  return kernel.info.contains("disk_format") && kernel.info.at("disk_format") == "ext4";
+}
+
+fs::path root_disk_for(const KernelBuild& kernel, const ImageBuild& image) {
+  return kernel.info.contains("root_disk") ? fs::path(kernel.info.value("root_disk", "")) : image.root;
+}
+
+fs::path LayerBuilder::ext4_copy_of(const fs::path& erofs, const std::string& id) {
+  return find_or_build(layer_copy_path("ext4", erofs.stem(), {id}), "images/layer/ext4.sh", erofs, {}) /
+         "disk.ext4";
+}
+
+const KernelBuild& LayerBuilder::with_mountable_disks(const KernelBuild& base, const ImageBuild& image) {
+  if (!needs_ext4_disks(base)) return base;
+  const std::string kernel_hash = base.info.value("hash", ""), image_hash = image.info.value("hash", "");
+  const fs::path key = layer_copy_path("ext4", base.flavour, {kernel_hash, image_hash});
+  if (const auto known = kernels_.find(key); known != kernels_.end()) return known->second;
+  KernelBuild kernel = base;
+  kernel.modules = ext4_copy_of(base.modules, kernel_hash);
+  const fs::path root = ext4_copy_of(image.root, image_hash);
+  const std::string root_hash = read_file(root.parent_path() / "hash");
+  kernel.info["root_disk"] = root.native();
+  kernel.info["root_disk_hash"] = root_hash;
+  kernel.info["hash"] =
+      fmt::format("{}+{}+{}", kernel_hash, read_file(kernel.modules.parent_path() / "hash"), root_hash);
+  return kernels_[key] = std::move(kernel);
+}
+
 }  // namespace o2lab

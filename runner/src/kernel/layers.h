@@ -11,6 +11,11 @@
 
 namespace o2lab {
 
+/// True if the kernel cannot mount EROFS, so that its read-only disks must be converted to ext4.
+bool needs_ext4_disks(const KernelBuild& kernel);
+/// Returns the root disk of a node. `kernel` is a result of LayerBuilder::with_mountable_disks().
+fs::path root_disk_for(const KernelBuild& kernel, const ImageBuild& image);
+
 /// Builds layers on first use. The methods throw the errors of run_build_script().
 class LayerBuilder {
  public:
@@ -23,6 +28,10 @@ class LayerBuilder {
   /// Returns `base` with these modules, which is `base` itself for an empty set. Throws ErrorKind::kernel if
   /// the kernel was built from source, and without one of the modules.
   const KernelBuild& with_modules(const KernelBuild& base, const std::set<std::string>& modules);
+  /// Returns `base` with its modules and `image` as ext4 if needs_ext4_disks(), and otherwise `base` itself.
+  const KernelBuild& with_mountable_disks(const KernelBuild& base, const ImageBuild& image);
+  /// Returns an ext4 copy of an EROFS image. `id` identifies the content.
+  fs::path ext4_copy_of(const fs::path& erofs, const std::string& id);
 
   /// Returns the directory of each layer that this object has returned. The key is the path, relative to the
   /// repository, of a copy that is used instead of building the layer. Bundles and remote hosts have such

@@ -11,9 +11,8 @@
 
 namespace o2lab {
 
-/// Makes sure that a kernel is available. A plain FLAVOUR must have been built already. For FLAVOUR@VARIANT
-/// and for debian, this function builds the modules. Throws ErrorKind::input for an invalid name, and
-/// ErrorKind::environment if the flavour is not built.
+/// Calls update_kernel(). Throws ErrorKind::input for an invalid name, and ErrorKind::environment if the
+/// kernel is still missing.
 void ensure_kernel_built(const fs::path& repository, const std::string& kernel, const StopFd& stop,
                          std::FILE* progress);
 

@@ -16,6 +16,7 @@
 #include "caseapi/case_storage.h"
 #include "caseapi/series_parts.h"
 #include "cluster/requirements_text.h"
+#include "kernel/kernel_argument.h"
 #include "reproducer/reproducer_file.h"
 #include "script/reproducer_case.h"
 #include "script/script_header.h"
@@ -46,6 +47,21 @@ struct HeaderSetting : ScriptSetting {
     return out;
   }
 
+  /// Returns the name of a kernel. A relative path starts at the directory of the script.
+  std::string kernel(const std::string& text) const {
+    try {
+      return resolve_kernel_argument(text, fs::path(file_and_line).parent_path()).name();
+    } catch (const Error& error) {
+      fail(error.kind(), "{}: {}: {}", file_and_line, key, error.what());
+    }
+  }
+
+  /// Returns the value without a remark, as in "6.1.0-18-amd64 (Debian 12)". A path may have parentheses.
+  std::string without_remark() const {
+    return trimmed(
+        value.substr(0, std::min(value.find(" #"), value.ends_with(')') ? value.find(" (") : value.size())));
+  }
+
   /// Parses a value such as "node1=stock node3=@none" and returns the kernel names by node number.
   std::map<int, std::string> kernels() const {
     std::map<int, std::string> out;
@@ -57,7 +73,7 @@ struct HeaderSetting : ScriptSetting {
       if (fmt::format("node{}", number) != node || number < 1 || number > 16 || sign >= word.size() - 1)
         fail(ErrorKind::input, "{}: {}: \"{}\": write node2=KERNEL, and separate several entries with spaces",
              file_and_line, key, word);
-      out[number] = word.substr(sign + 1);
+      out[number] = kernel(word.substr(sign + 1));
     }
     return out;
   }
@@ -77,7 +93,7 @@ const std::map<std::string, void (*)(CaseSpec&, const HeaderSetting&)>& setting_
          spec.format = e.value;
        }},
       {"topology", [](CaseSpec& spec, const HeaderSetting& e) { spec.topology = e.value; }},
-      {"kernel", [](CaseSpec& spec, const HeaderSetting& e) { spec.flavour = e.value; }},
+      {"kernel", [](CaseSpec& spec, const HeaderSetting& e) { spec.flavour = e.kernel(e.without_remark()); }},
       {"kernels", [](CaseSpec& spec, const HeaderSetting& e) { spec.kernels = e.kernels(); }},
       {"ready",
        [](CaseSpec& spec, const HeaderSetting& e) {

@@ -84,7 +84,7 @@ std::optional<SettingLine> parse_setting(const std::string& comment) {
 /// ordinary comment.
 bool is_typical_value_for_setting(const std::string& key, const std::string& value) {
   static const Pattern number(R"([0-9]{1,5})"),
-      kernel(R"((stock|lab|debug|kasan|gcov|debian(-[0-9.]+)?)(@\S+)?)");
+      kernel(R"((patched|stock|lab|debug|kasan|gcov|debian(-[0-9]\S*)?)(@\S+)?)");
   if (value.empty() || value.size() > 200) return false;
   const std::string word = lower_case(value);
   if (key == "Nodes" || key == "Volumes" || key == "Timeout") return number.match_whole(word).has_value();

@@ -15,7 +15,7 @@ constexpr const char* kInstallSuiteScript = R"sh(set -e
 own=/run/o2lab-suite
 mkdir -p {0} $own/lower $own/changes
 blockdev --flushbufs /dev/suite # a node restored from a checkpoint may have cached another disk
-mount -t erofs -o ro /dev/suite $own/lower
+mount -t erofs,ext4 -o ro /dev/suite $own/lower
 mount -t tmpfs -o mode=0755 suite $own/changes
 mkdir $own/changes/written $own/changes/work
 mount -t overlay -o lowerdir=$own/lower,upperdir=$own/changes/written,workdir=$own/changes/work suite {0}

@@ -117,7 +117,7 @@ std::map<int, nlohmann::json> base_checkpoint_inputs(const ClusterPlan& plan, co
                  {"hypervisor", hypervisor},
                  {"boot", digest(kernel_of(plan, node).boot)},
                  {"initrd", digest(kernel_of(plan, node).initrd)},
-                 {"image", image},
+                 {"image", image + kernel_of(plan, node).info.value("root_disk_hash", "")},
                  {"machine", normalized_domain_xml(bare, node)}};
     if (plan.accel == Accel::kvm) out[node]["cpu"] = host_cpu_hash();
   }

@@ -247,7 +247,7 @@ std::string dlm_requirements_error(const ClusterPlan& plan) {
     const char* option = is_gfs2(topology) ? "GFS2_FS_LOCKING_DLM" : "OCFS2_FS_USERSPACE_CLUSTER";
     if (!contains(config, fmt::format("\nCONFIG_{}=", option)))
       return fmt::format(
-          "the kernel {} has no CONFIG_{}, which {} needs on the stack dlm: use --kernel stock, or add it to kernel-config/fragments/base.config",
+          "the kernel {} has no CONFIG_{}, which {} needs on the stack dlm: enable that option, or use --kernel patched",
           kernel.flavour, option, topology.file_system);
   }
   if (const std::string option = conflicting_mkfs_option(topology); !option.empty())

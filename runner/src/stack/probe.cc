@@ -6,6 +6,7 @@
 #include <map>
 #include <sstream>
 
+#include "base/case_skipped.h"
 #include "base/error.h"
 #include "base/shell_words.h"
 #include "base/strings.h"
@@ -71,6 +72,10 @@ std::string event_order_error(const std::vector<ProbeEvent>& events) {
 }
 
 Probe::Probe(Node& node) : node_(node) {
+  if (const KernelBuild& kernel = node.kernel();
+      kernel.info.contains("binary") && !fs::exists(kernel.dir / "modules/extra/o2probe.ko"))
+    throw CaseSkipped(
+        "needs the test module o2probe, which a binary kernel lacks: use the kernel's source tree, or patched@none instead of debian");
   node_.sh("modprobe o2probe");
 }
 

@@ -9,6 +9,7 @@
 #include "base/toml_reader.h"
 #include "base/user_text.h"
 #include "cluster/requirements_text.h"
+#include "kernel/kernel_argument.h"
 #include "kernel/kernel_ref.h"
 #include "stack/file_systems.h"
 #include "stack/stack.h"
@@ -76,11 +77,18 @@ void read_kernels(const TomlReader& in, Topology& out) {
   in.read_string_list("node.kernels", out.kernels);
   if (out.kernels.size() > static_cast<size_t>(out.nodes))
     in.fail_at_key("node.kernels", "{} kernels for {} nodes", out.kernels.size(), out.nodes);
-  for (const std::string& name : out.kernels)
+  for (std::string& name : out.kernels) {
+    try {
+      name = resolve_kernel_argument(name, out.file.parent_path()).name();
+    } catch (const Error& error) {
+      in.fail_at_key("node.kernels", "{}", error.what());
+    }
     if (!KernelRef(name).is_well_formed())
       in.fail_at_key(
           "node.kernels",
-          "\"{}\" is not a kernel name: use FLAVOUR, FLAVOUR@PART, @PART or \"\" for the run's kernel", name);
+          "\"{}\" is not a kernel name: use FLAVOUR, FLAVOUR@PART, @PART, a path, or \"\" for the run's kernel",
+          name);
+  }
 }
 
 void read_requirements(const TomlReader& in, Topology& out) {

@@ -157,7 +157,7 @@ INSTANTIATE_TEST_SUITE_P(
             "node.host_power: is a whole number; write true or false"},
         Bad{"\"256 MiB\"", "\"256 MiB\"\nimage = \"../x\"", "node.image: \"../x\" is not an image flavour"},
         Bad{"\"256 MiB\"", "\"256 MiB\"\nkernels = [\"\", \"../x\"]",
-            "x.toml:5: node.kernels: \"../x\" is not a kernel name: use FLAVOUR, FLAVOUR@PART"},
+            "x.toml:5: node.kernels: ../x: no such file or directory"},
         Bad{"\"256 MiB\"", "\"256 MiB\"\nkernels = [\"lab@\"]", "\"lab@\" is not a kernel name"},
         Bad{"\"256 MiB\"", "\"256 MiB\"\nkernels = [\"\", \"\", \"\", \"lab\"]", "4 kernels for 3 nodes"},
         Bad{"\"256 MiB\"", "256", "x.toml:4: node.memory: has no unit; write a size with its unit"},

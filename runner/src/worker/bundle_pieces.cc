@@ -149,6 +149,10 @@ class BundleContents {
       if (!optional || fs::exists(dir / name)) file(to + name, dir / name);
     }
     std::error_code error;
+    // The request tells which path in a script or topology stands for this kernel.
+    if (const std::string request = "build/requests/" + build.flavour;
+        KernelRef(build.flavour).is_from_files())
+      file(request, source_.repository / request);
     std::set<fs::path> modules;
     for (const fs::directory_entry& entry : fs::recursive_directory_iterator(dir / "modules", error))
       if (entry.is_regular_file()) modules.insert(entry.path());

@@ -194,15 +194,15 @@ ClusterPlan LabContext::cluster_plan_for(const CaseSpec& spec, const fs::path& l
 
 void LabContext::add_required_layers(ClusterPlan& plan) try {
   const Requirements& required = plan.topology.requirements;
+  plan.image = &layers_.with_packages(*plan.image, required.packages);
   const auto add_modules = [&](const KernelBuild*& build) {
     for (const std::string& reason :
          {unmet_option_reason(*build, required.config), too_many_cpus_reason(*build, required.cpus)})
       if (!reason.empty()) fail(ErrorKind::environment, "the case {}", reason);
-    build = &layers_.with_modules(*build, required.modules);
+    build = &layers_.with_mountable_disks(layers_.with_modules(*build, required.modules), *plan.image);
   };
   add_modules(plan.kernel);
   for (auto& [node, build] : plan.kernels) add_modules(build);
-  plan.image = &layers_.with_packages(*plan.image, required.packages);
 } catch (const Error& error) {
   // Any other kind would count as a failure of the case, or of the kernel.
   throw Error(error.kind() == ErrorKind::infra ? ErrorKind::infra : ErrorKind::environment, error.what());
@@ -211,8 +211,9 @@ void LabContext::add_required_layers(ClusterPlan& plan) try {
 std::map<fs::path, fs::path> LabContext::layer_directories(const Topology& topology,
                                                            const std::vector<const KernelBuild*>& kernels) {
   LayerBuilder layers(options_.repository, stop_, nullptr);
-  for (const KernelBuild* build : kernels) layers.with_modules(*build, topology.requirements.modules);
-  layers.with_packages(image(topology.image), topology.requirements.packages);
+  const ImageBuild& root = layers.with_packages(image(topology.image), topology.requirements.packages);
+  for (const KernelBuild* build : kernels)
+    layers.with_mountable_disks(layers.with_modules(*build, topology.requirements.modules), root);
   return layers.directories();
 }
 

@@ -26,7 +26,7 @@ make_tree() {
 }
 make_tree "$tree"
 # The cache is empty, as on a new host.
-export O2LAB_ROOT=$tree XDG_CACHE_HOME=$tmp/cache
+export O2LAB_ROOT=$tree XDG_CACHE_HOME=$tmp/cache O2LAB_SNAPSHOT_URL=file:///nonexistent
 unset GTEST_TOTAL_SHARDS GTEST_SHARD_INDEX
 
 # refused NAME CODE REGEX ARGUMENT…: checks that o2lab exits with CODE and prints exactly one line on stderr, which matches REGEX.
@@ -67,7 +67,6 @@ echo 'node1 true' >"$tmp/steps.txt"
 refused 'script without the .sh extension' 2 'its name ends in \.sh' run "$tmp/steps.txt"
 check 'a suite name selects its cases' test "$(lab list Fencing)" = "$(lab list 'Fencing.*')"
 refused 'a suggested command names the program as it was called' 2 "$O2LAB up three-node" down
-refused "a version names Debian's kernel" 2 "debian-5\\.10: no such version" run --kernel 5.10 "$any"
 for header in 'Kernel: nope' 'Kernels: node2=nope' 'Topology: nope'; do
   printf '# %s\nnode1 true\n' "$header" >"$tmp/wrong.sh"
   refused "a script with $header" 2 "wrong\\.sh: ${header%%:*}: .*nope" run "$tmp/wrong.sh" --results "$tmp/no-run"
@@ -214,9 +213,9 @@ printf "%s\n" "# nothing" >"$tmp/series"
 refused "series: no patch at all" 2 "the series has no patch" series --series "$tmp/series"
 refused "series: --jobs 0" 2 "--jobs: 0: must be 1 to" series --jobs 0
 O2LAB_ROOT=$tmp/none refused "series: no checkout" 3 "has no topologies: set O2LAB_ROOT" series
-refused 'unknown flavour' 2 'no such flavour: use one of stock, lab, debug' run --kernel nope
-refused 'a version that Debian does not have' 2 "debian-5\\.10: no such version of Debian's kernel: use debian-7\\.3" run --kernel debian-5.10
-refused 'up: a variant of debian' 2 'has no variants: use debian or stock@05' up --kernel debian@05
+refused 'unknown flavour' 2 'no such flavour: use one of patched, lab, debug' run --kernel nope
+refused 'a version that Debian does not have' 2 "not a version of Debian's kernel" run --kernel 5.15.0-91-generic
+refused 'up: a variant of debian' 2 'has no variants: use debian or patched@05' up --kernel debian@05
 refused 'flavour that is not built' 3 'kernel/kasan: not built: run .make kernel KERNEL=kasan.' run --kernel kasan
 refused 'up: flavour that is not built' 3 'not built: run .make kernel KERNEL=kasan.' up --kernel kasan
 refused 'up: command with an unknown topology' 2 '"nope": .*use one of .*one-node' up nope -- true

@@ -41,7 +41,7 @@ check 'an empty directory stays empty' test -z "$(ls -A "$tmp/empty")"
 in_dir "$tmp/empty" run 'Nope.*'
 check_output 'an unknown case is refused before anything is built' 2 'no case matches'
 in_dir "$tmp/empty" doctor
-check_output 'doctor: explains how to build a kernel' 3 'not built: .*/usr/bin/o2lab build stock'
+check_output 'doctor: explains how to build a kernel' 0 'not built: .*/usr/bin/o2lab build patched'
 in_dir "$tmp/empty" build nope
 check_output 'build: neither kernel nor image' 2 'KERNEL=nope: no such flavour'
 

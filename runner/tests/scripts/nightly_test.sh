@@ -31,6 +31,7 @@ cat >"$tmp/o2lab" <<'SCRIPT'
 case $* in
   *--gtest_list_tests*--selection\ empty*) exit ;;
   *--gtest_list_tests*) printf 'A.\n  One\n  Two\n  Three\n' && exit ;;
+  run\ --build-only*) echo "${O2LAB_ROOT##*/}: $*" >>"$FAKE/built" && exit ;;
   repro*) [[ ! -e $FAKE/fail-$2 ]]; exit ;;
   run*--suite*)
     while [[ $1 != --results ]]; do shift; done
@@ -41,6 +42,7 @@ case $* in
   run*) ;;
   *) exec "$REAL_O2LAB" "$@" ;;
 esac
+[[ -n $O2LAB_KEEP_BUILDS ]] || exit 2
 [[ ! -e $FAKE/no-kvm ]] || { echo 'o2lab: --accel kvm: /dev/kvm is missing' >&2; exit 3; }
 if [[ $4 == --resume ]]; then
   journal=$5/progress.jsonl
@@ -76,6 +78,7 @@ for name in $cases; do
 done
 echo '{"ended":""}' >>"$journal"
 SCRIPT
+touch "$tree"/images/{default,stack,suite}.packages
 chmod +x "$tree"/{kernel-config,images}/build.sh "$tmp/o2lab"
 # As an editor on Windows saves it.
 printf '\xef\xbb\xbfmain | cases | KERNEL | |\r\n# comment\r\nold | cases | stock | KERNEL_SRC=6.1 |\r\nnew | cases | stock | KERNEL_SRC=7.3 |\r\nbugs | bugs | stock | |' >"$tmp/table"
@@ -148,6 +151,7 @@ check 'what is in use or is not ours stays' \
   test -d "$cache/kernel/lab-read" -a -L "$cache/kernel/work/moved" -a -d "$cache/image/root-locked" -a -d "$nights/20200101T000000Z-bug-XYZ"
 rm -rf "$nights/20200101T000000Z-bug-XYZ"
 nightly 'a night without a request only prunes' 0 'removed 2 entries' continue --keep 2
+check 'the program decides what the cases need' grep -q '^main: run --build-only --kernel stock .*--selection all' "$tmp/fake/built"
 check 'old nights are removed' test "$(count_nights)" = 2
 check 'only unused builds are removed' test "$(cd "$cache" && echo kernel/stock-* kernel/src/* image/*)" = \
   'kernel/stock-linked kernel/stock-recent kernel/src/debian-6.1.2-1_deb12 image/*'

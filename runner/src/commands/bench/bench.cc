@@ -18,8 +18,8 @@
 #include "commands/bench/bench_reset.h"
 #include "commands/bench/bench_rounds.h"
 #include "commands/bench/bench_scale.h"
+#include "kernel/node_builds.h"
 #include "report/json.h"
-#include "run/kernel_choice.h"
 #include "run/run_trials.h"
 #include "stack/topology_file.h"
 
@@ -178,7 +178,7 @@ std::string run_benchmarks_with_nodes(const BenchOptions& given, const StopFd& s
                    [&](const NamedBenchmark& part) { return is_benchmark_selected(given, part.name); }))
     return {};
   build_for_run(given.run, stop);
-  ensure_kernel_built(given.run.repository, given.run.flavour, stop, stderr);
+  keep_existing_builds();  // all measurements must be of one build
   // The benchmarks write their run directories to a temporary directory, because only the metrics are needed.
   const TemporaryDir scratch(state_dir() / "bench");
   BenchOptions options = given;
@@ -229,7 +229,7 @@ int bench_command(Args& args) {
           "FIGURES", options.selected_benchmarks,
           "Run only these benchmarks: boot, reset, scale, clock, recorders, peers (comparison with other tools), run (metrics of the newest stored run)")
       .one_of(benchmark_names());
-  args.add("--kernel", options.run.flavour, "Kernel flavour").shows_default();
+  add_kernel_option(args, options.run.flavour);
   add_accel_option(args, options.run);
   args.add(
           "--rounds", options.rounds,

@@ -87,7 +87,7 @@ int run_bisect_trials(BisectStrategy& strategy, const BisectRequest& request, Ru
 int run_bisect(const BisectOptions& options, const StopFd& stop) {
   if (options.resume_dir.empty() && options.patterns.size() != 1)
     fail(ErrorKind::input, "o2lab bisect CASE: name exactly one case to bisect");
-  prepare_run(options.run, stop);
+  prepare_host(options.run, stop);
   RunOptions run = options.run;
   run.run_id = new_run_id();
   const fs::path run_dir = run.results_dir / run.run_id;
@@ -119,7 +119,7 @@ int run_bisect(const BisectOptions& options, const StopFd& stop) {
   if (!one.spec.kernels.empty())
     fail(ErrorKind::input, "{}: cannot be bisected, because it runs different kernels on its nodes",
          request.case_name);
-  require_image(run, request.topology, one.spec);
+  require_image(run, request.topology, one.spec, stop);
 
   fs::create_directories(run_dir);
   // Update the link `latest` now, because the user may interrupt the builds before any node runs.

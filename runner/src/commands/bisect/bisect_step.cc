@@ -30,11 +30,12 @@ const RegisteredCase& case_by_full_name(const BisectOptions& options) {
 /// Builds the commit and returns the name of the build; empty if the commit does not compile.
 std::string build_commit(const BisectOptions& options, const std::string& flavour, const std::string& link,
                          const StopFd& stop) {
-  if (is_debian_name(flavour))
+  if (KernelRef(flavour).is_binary())
     fail(ErrorKind::input, "bisect --step: kernel {} is not built from this tree: use --kernel lab", flavour);
   try {
     KernelBuilder(options.run.repository, stop)
-        .build_tree(flavour, fs::current_path(), KernelRef(link), stdout);
+        .build_tree(KernelRef(flavour).is_from_files() ? "lab" : flavour, fs::current_path(), KernelRef(link),
+                    stdout);
     return link;
   } catch (const Error& error) {
     if (error.kind() != ErrorKind::kernel) throw;
@@ -50,7 +51,7 @@ int judge_commit(const BisectOptions& options, const StopFd& stop) {
   if (symptom == Symptom())
     fail(ErrorKind::input, "o2lab bisect --step: describe the failure with --verdict or --console");
   check_host_requirements(options.run.results_dir);
-  require_image(options.run, options.run.topology, one.spec);
+  require_image(options.run, options.run.topology, one.spec, stop);
   BisectKernelSymlinks links(options.run.repository);
   const std::string link = build_commit(options, effective_flavour(one.spec, options.run.flavour),
                                         links.add_link_for_step("step").name(), stop);

@@ -52,7 +52,7 @@ std::string reference_kernel_for(const FuzzArguments& arguments) {
     return arguments.against;
   }
   const KernelRef kernel(arguments.run.flavour);
-  return kernel.is_debian() || kernel.variant() == "none" ? "" : kernel.base().with_variant("none").name();
+  return kernel.is_external() || kernel.variant() == "none" ? "" : kernel.base().with_variant("none").name();
 }
 
 int run_fuzz(const FuzzArguments& arguments, FuzzState state, const StopFd& stop) {
@@ -88,6 +88,7 @@ int fuzz_command(Args& args) {
   add_kernel_option(args, run.flavour);
   args.add("--against", arguments.against,
            "Also try each finding on this kernel, or on none. Default: the unpatched kernel, FLAVOUR@none")
+      .checked_by(kernel_option_error)
       .shows_type("KERNEL");
   add_jobs_option(args, arguments.jobs, "Search in N labs");
   args.add("--nodes", arguments.nodes, "Nodes in each lab. A volume is mounted on one of them or on all")

@@ -3,7 +3,11 @@
 // checkout.
 #include <fmt/format.h>
 
+#include "base/error.h"
+#include "base/strings.h"
 #include "cli/command.h"
+#include "cli/prepare_run.h"
+#include "kernel/kernel_argument.h"
 #include "kernel/kernel_ref.h"
 #include "kernel/node_builds.h"
 
@@ -22,9 +26,17 @@ static int run_build(const BuildOptions& options, const StopFd& stop) {
   const fs::path& repository = options.run.repository;
   std::vector<std::string> wanted = options.names;
   if (wanted.empty()) wanted = {options.run.flavour, "default"};
-  for (const std::string& one : wanted) {
-    const bool image = fs::exists(repository / "images" / (one + ".packages"));
-    (image ? build_image : build_kernel)(repository, one, stop, stderr);
+  for (const std::string& text : wanted) {
+    const bool image = fs::exists(repository / "images" / (text + ".packages"));
+    const std::string one = image ? text : resolve_kernel_argument(text).name();
+    // A name without a dot may be a flavour that the user has added to kernel-config/fragments.
+    if (const std::string error = flavour_error(repository, one);
+        !image && !error.empty() && (contains(one, ".") || KernelRef(one).is_binary()))
+      fail(ErrorKind::input, "{}: {}", text, error);
+    if (options.names.empty())
+      build_for_run(options.run, stop);
+    else
+      (image ? build_image : build_kernel)(repository, one, stop, stderr);
     const fs::path link = image ? repository / "build/image" / one : KernelRef(one).dir(repository);
     fmt::print("{}\n", fs::canonical(link).native());
   }
@@ -35,7 +47,7 @@ int build_command(Args& args) {
   BuildOptions options;
   args.add(
       "NAME", options.names,
-      "Kernel (stock, lab, debug, kasan, gcov, FLAVOUR@PART, debian or debian-VERSION) or image (default, stack, suite). Default: the kernel and image that `o2lab run` needs. The variables KERNEL_SRC, SERIES and RELEASE work as with make");
+      "Kernel, as for `o2lab run --kernel`, or image (default, stack, suite). Default: the kernel and image that `o2lab run` needs. The variables KERNEL_SRC, SERIES and RELEASE work as with make. To build all that a selection of cases needs, use `o2lab run --build-only`");
   if (!args.parse()) return 0;
   return run_supervised([&](const StopFd& stop) { return run_build(options, stop); });
 }

@@ -14,6 +14,7 @@
 #include "cli/command.h"
 #include "disk/nbdkit_disk_path.h"
 #include "kernel/builds.h"
+#include "kernel/node_builds.h"
 #include "vm/accel.h"
 
 namespace o2lab {
@@ -61,7 +62,8 @@ HostCheckResult check_free_space(const char* what, const fs::path& dir, uint64_t
 HostCheckResult check_kernel_build(const fs::path& root, const char* flavour, CheckLevel level_if_missing) {
   const std::string what = fmt::format("kernel {}", flavour);
   if (!kernel_is_built(root, flavour))
-    return {level_if_missing, what, "not built: " + kernel_build_command(flavour)};
+    return {has_build_recipes(root) ? CheckLevel::note : level_if_missing, what,
+            "not built: " + kernel_build_command(flavour)};
   try {
     return {CheckLevel::good, what, load_kernel(root, flavour).release};
   } catch (const Error& error) {
@@ -99,7 +101,8 @@ std::vector<HostCheckResult> check_host(const fs::path& root, const fs::path& re
   try {
     out.push_back({CheckLevel::good, "image", load_image(root, "default").dir.native()});
   } catch (const Error& error) {
-    out.push_back({CheckLevel::bad, "image", error.what()});
+    const bool run_builds_it = has_build_recipes(root) && !image_is_built(root, "default");
+    out.push_back({run_builds_it ? CheckLevel::note : CheckLevel::bad, "image", error.what()});
   }
   return out;
 }

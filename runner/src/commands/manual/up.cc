@@ -28,6 +28,7 @@
 #include "cluster/node_requirements.h"
 #include "commands/manual/lab_state.h"
 #include "kernel/custom_kernels.h"
+#include "kernel/node_builds.h"
 #include "run/activity_line.h"
 #include "run/kernel_choice.h"
 #include "run/run_trials.h"
@@ -122,11 +123,10 @@ void build_missing_image_and_kernels(RunOptions& run, const CaseSpec& spec, cons
   run.flavour = kernel_for_case(run, spec, run.flavour, stop);
   prepare_run(run, stop, find_topology(run.topology).image);
   for (const std::string& kernel : kernel_flavours_for_case(run, spec)) {
-    ensure_kernel_built(run.repository, kernel, stop, stderr);
+    update_kernel(run.repository, kernel, {.needs_all_modules = may_load_gfs2(run, spec)}, stop, stderr);
     if (const std::string reason = unmet_requirement_reason(run, spec, kernel); !reason.empty())
       fail(ErrorKind::input, "{}", reason);
   }
-  build_deferred_modules_for_case(run, spec, stop);
   build_layers_for_case(run, spec, stop);
 }
 

@@ -15,11 +15,12 @@
 #include "cli/cases_option.h"
 #include "cli/command.h"
 #include "cli/plan.h"
+#include "cli/prepare_run.h"
 #include "cli/selection.h"
 #include "commands/nightly/balance.h"
+#include "kernel/kernel_argument.h"
 #include "kernel/kernel_ref.h"
 #include "report/json.h"
-#include "run/kernel_choice.h"
 #include "stats/statistics.h"
 #include "stats/stored_case.h"
 #include "worker/lab_context.h"
@@ -44,7 +45,7 @@ constexpr double kDefaultCaseDurationSeconds = 40;
 PlannedConfiguration parse_leg(const std::string& text) {
   const size_t colon = text.find(':');
   PlannedConfiguration out;
-  out.kernel = text.substr(0, colon);
+  out.kernel = resolve_kernel_argument(text.substr(0, colon)).name();
   out.case_selection = colon == std::string::npos ? "all" : text.substr(colon + 1);
   if (!std::set<std::string>{"all", "lab-test", "standard", "nightly"}.contains(out.case_selection))
     fail(
@@ -72,18 +73,9 @@ class HistoricalCaseDurations {
   std::map<std::pair<std::string, std::string>, std::optional<std::map<std::string, Duration>>> tables_;
 };
 
-/// Builds the Debian kernels that a run would otherwise build on demand, because the plan records the hash of
-/// each kernel.
-void build_debian_kernels(const RunOptions& run, const std::vector<const RegisteredCase*>& cases) {
-  std::set<std::string> kernels{run.flavour};
-  for (const RegisteredCase* one : cases) kernels.merge(kernel_flavours_for_case(run, one->spec));
-  for (const std::string& kernel : kernels)
-    if (is_debian_name(kernel))
-      ensure_kernel_built(run.repository, kernel, StopSignalHandler().stop(), stderr);
-}
-
 void add_cases(NightlyPlan& plan, const PlanOptions& options) {
   HistoricalCaseDurations known;
+  std::vector<std::pair<RunOptions, std::vector<const RegisteredCase*>>> inputs;
   // Skip a case that an earlier leg runs on the same kernel and topology.
   std::set<std::tuple<std::string, std::string, std::string>> planned;
   for (PlannedConfiguration& leg : plan.configurations) {
@@ -103,9 +95,12 @@ void add_cases(NightlyPlan& plan, const PlanOptions& options) {
       cases.push_back(&one);
       leg.cases.push_back({one.full_name(), 0, known.seconds(one.full_name(), flavour, leg.topology)});
     }
-    build_debian_kernels(leg_options.run, cases);
-    leg.input_hashes = hash_run_inputs(leg_options.run, cases);
+    build_for_cases(leg_options.run, cases, StopSignalHandler().stop(), BuildExtent::complete);
+    inputs.emplace_back(leg_options.run, std::move(cases));
   }
+  // A later leg may have built a kernel that cases of an earlier one use.
+  for (size_t i = 0; i < inputs.size(); ++i)
+    plan.configurations[i].input_hashes = hash_run_inputs(inputs[i].first, inputs[i].second);
 }
 
 void assign_shards(NightlyPlan& plan) {

@@ -18,6 +18,7 @@
 #include "kernel/kernel_builder.h"
 #include "reproducer/reproducer_file.h"
 #include "run/admission.h"
+#include "run/kernel_choice.h"
 #include "run/run_trials.h"
 #include "script/reproducer_case.h"
 #include "script/script_case.h"
@@ -57,6 +58,28 @@ KernelBuild build_bug_kernel(const RunOptions& run, const Bug& bug, const std::s
   return load_kernel(builder.repository(), link.name());
 }
 
+/// True if no patch is applied to this kernel. Debian's kernel is compiled for a comparison with the good
+/// kernel, and for a bug that needs a patch.
+bool runs_unchanged(const ReproOptions& options, const Bug& bug, const KernelRef& kernel) {
+  const bool needs_patches =
+      ((options.both || options.all) && bug.has_good_kernel) || !bug.bad_kernel.patches.empty();
+  if (kernel.is_from_files() && needs_patches)
+    fail(
+        ErrorKind::input,
+        "{}: {} needs patches, but the kernel {} is tested as it is: give its source as KERNEL_SRC, with --kernel lab",
+        bug.id, options.both ? "--both" : "the reproducer", kernel.name());
+  return kernel.is_external() && !needs_patches;
+}
+
+KernelBuild build_unchanged_kernel(const RunOptions& run, const Bug& bug, const std::string& flavour,
+                                   const StopFd& stop) {
+  const std::string wanted =
+      flavour == "debian" ? kernel_make_variable_value(bug, bug.bad_kernel, flavour) : flavour;
+  const std::string kernel = kernel_for_case(run, find_case(bug.case_name)->spec, wanted, stop);
+  ensure_kernel_built(run.repository, kernel, stop, stdout);
+  return load_kernel(run.repository, kernel);
+}
+
 ReproResult reproduce_bug(const ReproOptions& options, const Bug& reported, const StopFd& stop) {
   const std::string flavour =
       options.bug_kernel.empty() ? reported.reproducing_flavours.front() : options.bug_kernel;
@@ -64,7 +87,11 @@ ReproResult reproduce_bug(const ReproOptions& options, const Bug& reported, cons
   fmt::print("o2lab: {}: {}\n", bug.id, bug.title);
   for (const std::string& source : bug.report_references) fmt::print("  {}\n", source);
   std::fflush(stdout);
-  ReproStrategy::Kernels kernels{flavour, build_bug_kernel(options.run, bug, flavour, true, stop),
+  update_image_of_case(options.run, find_case(bug.case_name)->spec, stop);
+  ReproStrategy::Kernels kernels{flavour,
+                                 runs_unchanged(options, bug, KernelRef(flavour))
+                                     ? build_unchanged_kernel(options.run, bug, flavour, stop)
+                                     : build_bug_kernel(options.run, bug, flavour, true, stop),
                                  std::nullopt};
   if ((options.both || options.all) && bug.has_good_kernel)
     kernels.good = build_bug_kernel(options.run, bug, flavour, false, stop);
@@ -159,7 +186,7 @@ static int run_repro(const ReproOptions& options, const StopFd& stop) {
   const std::vector<Bug> wanted = load_selected_bugs(options);
   if (wanted.empty())
     fail(ErrorKind::input, "--kernel {}: no bug in cases/bugs reproduces on this kernel", options.bug_kernel);
-  prepare_run(options.run, stop);
+  prepare_host(options.run, stop);
   return reproduce_each_bug(
       wanted, [&](const Bug& bug) { return reproduce_bug(options, bug, stop); },
       [&] { return stop.raised(); }, stdout);
@@ -174,8 +201,9 @@ int repro_command(Args& args) {
   args.add_flag("--both", options.both,
                 "Also run the kernel without the bug, alternating with the kernel that has it");
   args.add(
-      "--kernel", options.bug_kernel,
-      "A kernel that bug.toml names; default: the first. Instead of stock, you can use Debian's unpatched kernel: debian or debian-7.3. With --all, run only the bugs that name this kernel");
+          "--kernel", options.bug_kernel,
+          "A kernel that bug.toml names; default: the first. You can also give a version of Debian's kernel or your own kernel, as for `o2lab run`. With --all, run only the bugs that name this kernel")
+      .checked_by(kernel_option_error);
   args.add(
           "--repeat", options.bug_runs,
           "Run exactly N times, to measure the failure rate. By default, each kernel runs until the symptom occurs, or often enough to see it with 99 % probability at the rate in bug.toml (at least 3 times). For a bundle, N is the maximum number of runs (default: 21)")

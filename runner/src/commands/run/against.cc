@@ -49,14 +49,23 @@ int run_against(const RunArguments& given, const StopFd& stop) {
   reject_unused_kernel_config({options.run.flavour, options.against});
   for (std::string* kernel : {&options.run.flavour, &options.against})
     *kernel = common_kernel_for_cases(options.run, cases_selected_by(options), *kernel, stop);
-  prepare_run(options.run, stop);
+  check_host_for_run(options.run);
+  // Bad input in the second kernel is reported before the builds for the cases.
+  for (const std::string& kernel : {options.run.flavour, options.against})
+    ensure_kernel_built(options.run.repository, kernel, stop, stderr);
+  // Each case runs on the two kernels, whichever kernel it names.
+  std::vector<RegisteredCase> unpinned;
+  for (const RegisteredCase* one : cases_selected_by(options))
+    if (one->spec.kernels.empty()) unpinned.emplace_back(*one).spec.flavour.clear();
+  std::vector<const RegisteredCase*> cases;
+  for (const RegisteredCase& one : unpinned) cases.push_back(&one);
   for (const std::string& kernel : {options.run.flavour, options.against}) {
-    ensure_kernel_built(options.run.repository, kernel, stop, stdout);
     RunOptions on_kernel = options.run;
     on_kernel.flavour = kernel;
-    build_deferred_modules_for_cases(on_kernel, options, stop);
+    build_for_cases(on_kernel, cases, stop);
+    build_layers_for_cases(on_kernel, cases, stop);
   }
-  build_layers_for_cases(options.run, cases_selected_by(options), stop);
+  if (options.build_only) return 0;
   const WorkerPool::Limits limits = pool_limits_for(options);
   const KernelBuild base = load_kernel(options.run.repository, options.against);
   accepted_costs.keep_fixes_added_by(load_kernel(options.run.repository, options.run.flavour), base);

@@ -23,7 +23,6 @@
 #include "report/outcome.h"
 #include "run/admission.h"
 #include "run/gtest_front.h"
-#include "run/kernel_choice.h"
 #include "run/run_trials.h"
 #include "script/suite_case.h"
 #include "worker/lab_context.h"
@@ -42,6 +41,12 @@ bool is_run_complete(const Journal& journal) {
 
 }  // namespace
 
+void build_for_arguments(const RunArguments& options, const StopFd& stop) {
+  if (!options.resume_dir.empty() || !options.plan.empty()) return;
+  build_for_cases(options.run, cases_selected_by(options), stop,
+                  options.build_only ? BuildExtent::complete : BuildExtent::minimal);
+}
+
 int run_cases(const RunArguments& given, const StopFd& stop) {
   std::optional<ExternalSuite> suite;
   if (!given.suite.empty()) suite.emplace(given, stop);
@@ -59,10 +64,11 @@ int run_cases(const RunArguments& given, const StopFd& stop) {
   reject_unknown_patterns(options.patterns);
   if (testing::GTEST_FLAG(list_tests)) return list_cases_with_gtest(cases_selected_by(options));
   assign_kernels_with_options(options.run, cases_selected_by(options), stop);
-  prepare_run(options.run, stop);
-  ensure_kernel_built(options.run.repository, options.run.flavour, stop, stdout);
-  build_for_cases(options.run, options, stop);
+  if (!options.build_only) check_host_for_run(options.run);
+  build_for_arguments(options, stop);
+  assign_kernels_with_modules(options.run, options, stop);
   build_layers_for_cases(options.run, cases_selected_by(options), stop);
+  if (options.build_only) return 0;
   const ExpectedFailures expected = expected_failures_for_run(options);
   if (suite)
     set_test_judge([&expected, flavour = options.run.flavour](CaseResult& test) {

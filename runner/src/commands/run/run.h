@@ -11,5 +11,8 @@ int run_cases(const RunArguments& options, const StopFd& stop);
 int run_cases_printing_json(RunArguments options, const StopFd& stop);
 /// Implements `o2lab run --against`.
 int run_against(const RunArguments& given, const StopFd& stop);
+/// Calls build_for_cases(), except for a resumed or planned run, which must use the builds that it has
+/// recorded.
+void build_for_arguments(const RunArguments& options, const StopFd& stop);
 
 }  // namespace o2lab

@@ -52,7 +52,8 @@ void add_repeat_options(Args& args, RunArguments& options) {
           .group(group);
   args.add(
           "--against", options.against,
-          "Compare the failure rates on --kernel and on this kernel. Trials run in pairs, in an order chosen by the seed. Nodes boot for each trial, because the two kernels would have different checkpoints. A kernel is FLAVOUR or FLAVOUR@NAME, as for `make kernel`: NAME is the last part of the membership patch series to apply, or none for the unpatched source. Exit code: 1 if the rates differ with 95 % confidence (or that of --until-confident), otherwise 0")
+          "Compare the failure rates on --kernel and on this kernel. Trials run in pairs, in an order chosen by the seed. Nodes boot for each trial, because the two kernels would have different checkpoints. Takes the same values as --kernel. Exit code: 1 if the rates differ with 95 % confidence (or that of --until-confident), otherwise 0")
+      .checked_by(kernel_option_error)
       .shows_type("KERNEL")
       .excludes(until_fail)
       .excludes(rate)
@@ -142,7 +143,7 @@ int run_command(Args& args) {
   plan.needs(
       args.add(
               "--leg", options.leg,
-              "Configuration (leg) of the --plan to run. Each leg combines one kernel with one selection of cases, as given to `o2lab plan` (stock:all) or as named in the plan (stock-all)")
+              "Configuration (leg) of the --plan to run. Each leg combines one kernel with one selection of cases, as given to `o2lab plan` (patched:all) or as named in the plan (stock-all)")
           .checked_by([](std::string& name) {
             std::ranges::replace(name, ':', '-');
             return "";
@@ -178,6 +179,8 @@ int run_command(Args& args) {
           "Write a reproducer archive (bundle.tar.zst) for at most N unexpected failures. `o2lab repro` replays such a bundle on any host")
       .in_range(0, 1000)
       .shows_default();
+  args.add_flag("--build-only", options.build_only,
+                "Build the kernels and images that the selected cases need, and run nothing");
   args.add_flag("--fresh", options.run.without_checkpoints,
                 "Boot the nodes for every case instead of restoring them from a checkpoint");
   args.add_flag(

@@ -24,14 +24,13 @@
 #include "caseapi/case_library.h"
 #include "cli/case_requirements.h"
 #include "cli/inputs.h"
-#include "cli/prepare_run.h"
 #include "cli/regenerate_reports.h"
 #include "cli/selection.h"
 #include "commands/run/resume.h"
+#include "commands/run/run.h"
 #include "disk/nbdkit_disk_path.h"
 #include "kernel/kernel_ref.h"
 #include "reproducer/reproducer_file.h"
-#include "run/kernel_choice.h"
 #include "run/run_trials.h"
 #include "stack/topology_file.h"
 #include "vm/clock_library.h"
@@ -161,6 +160,7 @@ class RemoteRun {
     for (const char* name : {"lab", "cases", "kernel-config"}) add(name, repository / name);
     for (const auto& [flavour, hash] : make_run_request(options_).kernel_hashes)
       add(KernelRef(flavour).dir(), KernelRef(flavour).dir(repository));
+    if (fs::exists(repository / "build/requests")) add("build/requests", repository / "build/requests");
     std::set<std::string> images{"default"};
     for (const RegisteredCase& one : all_cases())
       if (is_case_selected(options_, one))
@@ -189,6 +189,8 @@ class RemoteRun {
                      {"--resume", "results/" + fs::path(options_.resume_dir).filename().native()});
     } else {
       command.insert(command.end(), {"--results", "results"});
+      // The host has neither the files that --kernel names nor the default kernel of this checkout.
+      if (options_.plan.empty()) command.insert(command.end(), {"--kernel", options_.run.flavour});
       if (!host_.remote_libvirt_uri.empty())
         command.insert(command.end(), {"--connect", host_.remote_libvirt_uri});
       command.insert(command.end(), arguments_.args.begin(), arguments_.args.end());
@@ -265,7 +267,7 @@ RemoteArguments remote_arguments(const std::vector<std::string>& args) {
   for (size_t i = 1; i < args.size(); ++i) {  // the first is "run"
     const size_t equals = args[i].find('=');
     const std::string name = args[i].substr(0, equals);
-    const bool is_local_option = name == "--connect" || name == "--results";
+    const bool is_local_option = name == "--connect" || name == "--results" || name == "--kernel";
     std::error_code ignored;
     if (is_case_file(args[i]) && fs::is_regular_file(args[i], ignored)) {
       const fs::path sent = fs::path("given") / std::to_string(i) / fs::path(args[i]).filename();
@@ -314,9 +316,8 @@ int run_remote(const RemoteHost& host, const RunArguments& options, const StopFd
   // The remote host needs the kernel of the run even if no case uses it, to choose the same kernels again.
   RunOptions scratch = options.run;
   assign_kernels_with_options(scratch, cases_selected_by(options), stop);
-  build_for_run(options.run, stop);
-  build_for_cases(options.run, options, stop);
-  ensure_kernel_built(options.run.repository, options.run.flavour, stop, stderr);
+  build_for_arguments(options, stop);
+  if (options.build_only) return 0;
   return RemoteRun(host, options, stop).run();
 }
 

@@ -59,8 +59,9 @@ static int run_series(SeriesOptions options, const StopFd& stop) {
 
   const fs::path& repository = options.run.repository;
   const KernelBuilder builder(repository, stop);
-  check_part_names(options.selected_parts, builder.list_parts(options.series));
-  prepare_run(options.run, stop);
+  check_part_names(options.selected_parts, builder.list_parts(options.run.flavour, options.series));
+  prepare_host(options.run, stop);
+  for (const RegisteredCase* one : cases) update_image_of_case(options.run, one->spec, stop);
   const TimePoint started = Clock::now();
   for (const std::string& flavour : flavours)
     builder.build_prefixes(flavour, options.series, options.progress_stream());

@@ -88,7 +88,7 @@ std::vector<std::string> cases_on_stack(const StackChoice& stack, bool nightly) 
 
 CasesToTry cases_to_try(const TryArguments& arguments, const RunArguments& options,
                         const std::vector<std::string>& default_cases, const RunOptions& run,
-                        const std::vector<std::string>& paths) {
+                        const std::vector<std::string>& paths, const StopFd& stop) {
   const bool by_paths = options.patterns.empty();
   const StackChoice stack =
       by_paths ? cluster_stack_for_changed_files(paths) : StackChoice{options.stacks, options.file_systems};
@@ -100,6 +100,9 @@ CasesToTry cases_to_try(const TryArguments& arguments, const RunArguments& optio
   if (by_paths && std::ranges::any_of(paths, is_covered_by_cost_cases))
     for (const RegisteredCase* one : cases_selected_by({{"Cost.*"}, "all", {}, {}}))
       if (std::ranges::count(names, one->full_name()) == 0) names.push_back(one->full_name());
+  for (const std::string& name : names)
+    if (const CaseSpec& spec = find_case(name)->spec; missing_part_skip_reason(run, spec).empty())
+      update_image_of_case(run, spec, stop);
   CasesToTry out;
   // select_case_variants() registers new cases, which invalidates pointers to registered cases. This loop
   // must therefore run before the next loop stores such pointers.
@@ -209,18 +212,19 @@ int run_try(const TryArguments& arguments, const StopFd& stop) {
                  .unattended = !arguments.watch.empty(),
                  .prepare_run =
                      [&] {
-                       prepare_run(options.run, stop);
+                       prepare_host(options.run, stop);
                        load_image(options.run.repository, "default");
                      },
                  .cases =
                      [&](const RunOptions& run, const std::vector<std::string>& paths) {
-                       return cases_to_try(arguments, options, default_cases, run, paths);
+                       return cases_to_try(arguments, options, default_cases, run, paths, stop);
                      },
                  .typed_options = options_for_repeat_command(arguments),
                  .fuzz_time = arguments.fuzz_time,
                  .fuzz_file_system = options.file_systems.size() == 1 ? options.file_systems.front() : ""};
   // A version, a tree or a tarball as the base keeps its configuration.
-  if (KernelRef(setup.base).is_well_formed() && flavour_error(options.run.repository, setup.base).empty())
+  if (const KernelRef base(setup.base); base.name() == setup.base && base.is_well_formed() &&
+                                        flavour_error(options.run.repository, setup.base).empty())
     setup.base = common_kernel_for_cases(options.run, cases_selected_by(options), setup.base, stop);
   if (!arguments.watch.empty())
     return watch_and_test_patch_mails(arguments.watch, setup, arguments.json, stop);
@@ -239,7 +243,13 @@ int try_command(Args& args) {
            "A mail, mbox or diff, an output directory of git format-patch, or - for standard input");
   args.add(
           "--kernel,--base", options.base,
-          "Kernel to apply the patches to: a kernel of the lab (debian, stock, debug@none, …), a version of Debian's kernel (7.3), or a source tree")
+          "Kernel to apply the patches to: a kernel of the lab (debian, patched, debug@none, …), a version of Debian's kernel (7.3, 6.1.0-18-amd64), or a source tree")
+      .checked_by([](std::string& name) {
+        // kernel-config/try.sh resolves paths and the versions of KERNEL_SRC.
+        if (name.starts_with("patched") || (std::ranges::count(name, '.') > 1 && !fs::exists(name)))
+          name = KernelRef(name).name();
+        return "";
+      })
       .shows_default();
   args.add(
           "--cases", options.patterns,

@@ -1,0 +1,97 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: GPL-2.0-only
+# Makes a kernel directory, like those of build.sh, from a kernel that is already compiled.
+# Usage: binary.sh LINK debian[-VERSION]
+#        binary.sh LINK /PATH...    .deb and .rpm files, a directory with those or with vmlinuz and modules, or a built tree
+# The result is build/kernel/LINK. Exit codes: 2 the kernel is unusable, 3 a problem of the host.
+set -euo pipefail
+shopt -s nullglob inherit_errexit
+umask 022
+export LC_ALL=C
+PATH=$PATH:/usr/sbin:/sbin
+
+unset CDPATH
+here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
+for library in "$here"/lib/{common,debian,source,series,compile,probe,result}.sh "$here"/binary/*.sh; do
+  # shellcheck source=/dev/null
+  . "$library"
+done
+
+(($# >= 2)) || die 2 'usage: binary.sh LINK debian[-VERSION] | binary.sh LINK /PATH...'
+cache_root=${XDG_CACHE_HOME:-${HOME:?set it, or XDG_CACHE_HOME}/.cache}/o2lab
+cache=$cache_root/kernel
+build_dir=${here%/*}/build
+link=$1 inputs=("${@:2}")
+flavour=$link label=$2${3:+ and $(($# - 2)) more}
+incomplete=()
+
+clean_up() {
+  local code=$?
+  rm -rf "${incomplete[@]}"
+  report_unchecked_failure "$code"
+}
+trap clean_up EXIT
+
+refuse() { die 2 "$label: $1"; }
+
+# refuse_as_damaged FILE: called when unpacking has failed, which a full disk causes too.
+refuse_as_damaged() {
+  (($(df -k --output=avail "$cache" | tail -n1) > 100 * 1024)) || die 3 "$cache: no space to unpack the kernel: free some, or set XDG_CACHE_HOME"
+  die 2 "${1/#"$store"\/files\/*\//"$label: "}: the file is truncated or damaged: copy or download it again"
+}
+
+print_binary_build_json() { # DIR
+  jq -n --arg hash "$hash" --arg release "$release" --arg kind "$source_kind" --arg path "$source_path" --arg base "$source_base" \
+    --arg version "$source_version" --arg recorded "$recorded_version" --arg disk_format "$disk_format" \
+    --arg all_modules "${store#"$cache"/}" --argjson memory_mib "$(min_memory_of_image "$1")" --arg parts "$(list_parts_in_modules)" \
+    --arg modules "$(list_build_ids "$1")" \
+    '{flavour: (if $kind == "debian" then "stock" else "binary" end), binary: true, $hash, $release, $memory_mib,
+      source: {$kind, $path, $base, $version, $recorded}, series: "none", patches: [], parts: [], without: [], not_built: [],
+      found_parts: [$parts | scan("\\S+")], fragments: [], compiler: "", $disk_format, $all_modules,
+      modules: [($modules / "\n")[] / "\t" | {name: .[0], build_id: .[1]}]}'
+}
+
+write_binary_kernel_dir() { # DIR
+  stage_begin result
+  find_kernel_image
+  install_kernel_image "$1"
+  link_all_modules
+  require_lab_features "$1/config"
+  install_binary_modules "$1"
+  complete_config_and_version "$1/config"
+  printf '%s\n' "$release" >"$1/release"
+  : >"$1/warnings"
+  print_binary_build_json "$1" >"$1/build.json"
+  stage_end "$release"
+}
+
+# `o2lab cache --prune` may have removed the packages from which add-modules.sh takes further modules.
+is_complete() { [[ -f $out/build.json && -e $store/image ]]; }
+
+for tool in jq:jq modinfo:kmod readelf:binutils; do require_tool "${tool%:*}" "${tool#*:}"; done
+require_cache_dir
+identify_inputs
+hash=$(cat - "$here"/{binary.sh,binary/*,stock/*,lib/boot.sh} <<<"$source_id $recorded_version" | short_sha256)
+out=$cache/binary-$hash
+remove_if_damaged "$out"
+store=$cache/packages/$(short_sha256 <<<"$source_id")
+if ! is_complete; then
+  mkdir -p "${store%/*}"
+  exec 9>"$store.lock"
+  flock 9
+fi
+if ! is_complete; then
+  work=$store/work
+  incomplete=("$work")
+  [[ -e $store/image ]] || incomplete=("$store")
+  rm -rf "${incomplete[@]}"
+  mkdir -p "$work"/{log,out/modules}
+  unpack_inputs
+  write_binary_kernel_dir "$work/out"
+  [[ -f $out/build.json ]] || { rm -rf "$out" && mv -T "$work/out" "$out"; }
+  ln -sfn "$image" "$store/image"
+  incomplete=("$work")
+fi
+touch -c "$store" 2>/dev/null || true
+link_kernel_dir "$out" "$link"
+notice "$link is ready: $out"

@@ -1,0 +1,128 @@
+# SPDX-License-Identifier: GPL-2.0-only
+# shellcheck shell=bash
+# Identifies the inputs of binary.sh, and unpacks the packages among them into the cache. No script of a package runs.
+
+# Sets the variables source_* of lib/source.sh as far as they are known before unpacking. Sorts the user's paths into
+# package_files[], roots[] (files and directories to search for the image and the modules) and built_tree.
+identify_inputs() {
+  local path
+  package_files=() roots=() built_tree='' recorded_version='' source_path='' release=''
+  if [[ ${inputs[0]} != /* ]]; then
+    identify_debian_input
+    return
+  fi
+  source_kind=binary source_path=${inputs[0]}
+  for path in "${inputs[@]}"; do classify_input "$path"; done
+  if [[ -n $built_tree ]]; then
+    ((${#inputs[@]} == 1)) || refuse 'a built tree cannot be combined with other files: give only the tree'
+    check_tree_is_up_to_date
+    source_id=$(identify_built_tree | short_sha256)
+  else
+    source_id=$({ find -H "${package_files[@]}" "${roots[@]}" -xdev -type f \( -name '*.ko*' -o -name 'vmlinu*' -o -name '*config*' -o -name 'bzImage*' \
+      -o -name 'modules.*' \) -printf '%p %s %C@\n' 2>/dev/null || true; } | sort | short_sha256)
+    for path in "${package_files[@]}" "${roots[@]}"; do
+      if [[ -f $path ]]; then source_id+=$(stat -L -c ' %n %s %.9Z' "$path"); fi
+    done
+  fi
+}
+
+identify_debian_input() {
+  source_kind=debian source_update='' package_names=''
+  wanted_version=$(version_of_debian_kernel_name "${inputs[0]}") || refuse "not a version of Debian's kernel, such as debian-6.1.76-1"
+  if is_recorded_linux_version "$wanted_version"; then
+    source_base=$wanted_version
+    source_choose_version
+  else
+    identify_debian_kernel "$wanted_version"
+  fi
+  source_id="debian $source_version $release" source_path=''
+}
+
+is_deb() { [[ $(hex_at "$1" 0 4) == 213c6172 ]]; }
+
+is_rpm() { [[ $(hex_at "$1" 0 4) == edabeedb ]]; }
+
+classify_input() { # PATH
+  local tree=${1%/arch/x86*/boot/bzImage} found
+  [[ -r $1 ]] || die 2 "$1: no such file, or it is not readable"
+  tree=${tree%/vmlinux}
+  if [[ -f $tree/.config && -f $tree/include/config/kernel.release ]]; then
+    built_tree=$tree
+  elif [[ -d $1 ]]; then
+    found=("$1"/*.{deb,ddeb,rpm})
+    if ((${#found[@]})); then package_files+=("${found[@]}"); else roots+=("$1"); fi
+  elif [[ $1 =~ \.(d?deb|rpm)$ ]] || is_deb "$1" || is_rpm "$1"; then
+    package_files+=("$1")
+  else
+    roots+=("$1")
+    # An installed kernel has its modules and its configuration at known places relative to its image.
+    release=$(release_of_image "$1")
+    if ((${#inputs[@]} > 1)); then return; fi
+    for tree in "${1%/*}"/{,../}{lib/modules,usr/lib/modules,modules,.}/"$release" "${1%/*}/modules"; do
+      if [[ -d $tree ]]; then roots+=("$(realpath "$tree")") && break; fi
+    done
+  fi
+}
+
+require_usable_package() { # FILE
+  local architecture
+  if is_deb "$1"; then
+    architecture=$(dpkg-deb -f "$1" Architecture 2>/dev/null) || refuse_as_damaged "$1"
+    [[ $architecture =~ ^(amd64|all)$ ]] || die 2 "$1: the package is for $architecture, but nodes are x86-64: use the package for amd64"
+  else
+    is_rpm "$1" || die 2 "$1: the file is neither a .deb nor an .rpm package: copy or download it again"
+    require_tool bsdtar libarchive-tools
+  fi
+}
+
+unpack_package() { # FILE DIR
+  local options=(-x --no-same-owner --no-same-permissions -C "$2")
+  mkdir -p "$2"
+  if is_deb "$1"; then dpkg-deb --fsys-tarfile "$1" | tar "${options[@]}"; else bsdtar "${options[@]}" -f "$1"; fi
+}
+
+unpack_package_files() {
+  local i file status
+  stage_begin unpack
+  for i in "${!package_files[@]}"; do
+    file=${package_files[i]} status=0
+    require_usable_package "$file"
+    # Each package has its own directory, so that none can write through a symbolic link of another.
+    unpack_package "$file" "$store/files/$i" 2>/dev/null || status=$?
+    chmod -R u+rwX "$store/files/$i"
+    ((status == 0)) || refuse_as_damaged "$file"
+  done
+  stage_end "$label"
+}
+
+download_debian_input() {
+  local packages wanted_release=$release
+  stage_begin fetch
+  if [[ -z $release ]]; then
+    locate_source_version
+    load_package_names
+    release=$(generic_release)
+  elif [[ -z $package_names ]]; then
+    locate_debian_kernel "$source_version"
+    release=$wanted_release
+  fi
+  mapfile -t packages < <(list_image_packages)
+  ((${#packages[@]})) || refuse "Debian has no image package for $release: use another version"
+  debian_download "$store/files/0" "${packages[@]/%/=$source_version}"
+  stage_end "${packages[0]} $source_version"
+}
+
+# Adds the unpacked packages to roots[].
+unpack_inputs() {
+  local unpacked
+  if [[ -d $store/files ]]; then
+    :
+  elif ((${#package_files[@]})); then
+    unpack_package_files
+  elif [[ $source_kind == debian && -z $release ]] && unpacked=$(grep -slxF -e "$source_version" "$cache"/stock/*/source-versions /dev/null); then
+    roots=("${unpacked%/*}")
+  elif [[ $source_kind == debian ]]; then
+    download_debian_input
+  fi
+  roots+=("$store"/files/*)
+}

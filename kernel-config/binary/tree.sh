@@ -1,0 +1,56 @@
+# SPDX-License-Identifier: GPL-2.0-only
+# shellcheck shell=bash
+# Reads a kernel tree that the user has built, or its O= directory. The tree is never modified.
+
+source_of_built_tree() { if [[ -d $built_tree/source ]]; then realpath "$built_tree/source"; else printf '%s' "$built_tree"; fi; }
+
+refuse_unbuilt_tree() { refuse "$1: run \`make -C $(printf %q "$built_tree")\`"; }
+
+# Prints the modules of the current configuration, relative to the tree. The format of modules.order depends on the Linux version.
+list_tree_modules() {
+  if [[ -f $built_tree/modules.order ]]; then sed -E 's,^kernel/(fs|drivers|net|lib|crypto|arch|kernel)/,\1/,; s/[.]o$/.ko/' "$built_tree/modules.order"; fi
+}
+
+# stat_tree_files FORMAT: reads paths relative to the tree, and ignores those that do not exist.
+stat_tree_files() { env -C "$built_tree" xargs -r stat -c "$1" 2>/dev/null || true; }
+
+list_tree_products() { echo vmlinux arch/x86/boot/bzImage && list_tree_modules; }
+
+identify_built_tree() {
+  printf '%s\n' "$built_tree"
+  list_tree_products | stat_tree_files '%n %s %.9Z'
+  cat "$built_tree/.config" "$here"/probe/*
+}
+
+# find_newer_source DIR: prints a source file below DIR that is newer than all the build products on standard input.
+find_newer_source() {
+  local newest
+  newest=$(stat_tree_files '%.9Y %n' | sort -n | tail -n1)
+  [[ -n $newest && -d $1 ]] || return 0
+  find "$1" -name .git -prune -o -name '*.[chS]' ! -name '*.mod.c' -newer "$built_tree/${newest#* }" -print -quit
+}
+
+check_tree_is_up_to_date() {
+  local source directory file
+  source=$(source_of_built_tree)
+  [[ -f $built_tree/vmlinux ]] || refuse_unbuilt_tree 'the tree has no vmlinux'
+  if grep -qx CONFIG_OCFS2_FS=m "$built_tree/.config" && [[ ! -f $built_tree/fs/ocfs2/ocfs2.ko || ! -f $built_tree/modules.order ]]; then
+    refuse_unbuilt_tree 'the modules are not built'
+  fi
+  for directory in ${module_dirs//|/ }; do
+    file=$(list_tree_modules | sed -n "\\,^$directory/,p" | find_newer_source "$source/$directory")
+    [[ -z $file ]] || refuse_unbuilt_tree "${file#"$source"/} is newer than its module"
+  done
+  # This configuration may not compile the file, in which case make would not end a refusal.
+  file=$(list_tree_products | find_newer_source "$source")
+  [[ -z $file ]] || notice "warning: $file has changed since the tree was built; the kernel does not have that change"
+}
+
+# Builds o2probe against the tree. That fails if the tree needs another compiler, and only a few cases need the module.
+add_probe_for_built_tree() { # DIR
+  if (probe_build run_in_clean_env make -C "$built_tree" O2CB_SRC="$(source_of_built_tree)/fs/ocfs2/cluster") 2>/dev/null; then
+    probe_install "$work/guest" "$1"
+  else
+    notice "the test module o2probe does not compile for this tree, so its cases are skipped: $(first_log_error "$work/log/probe.log")"
+  fi
+}

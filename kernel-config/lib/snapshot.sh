@@ -1,0 +1,43 @@
+# SPDX-License-Identifier: GPL-2.0-only
+# shellcheck shell=bash
+# Finds and downloads single packages in Debian's snapshot archive, through its JSON interface. No signed package list covers
+# these downloads, so they use HTTPS.
+
+snapshot_url=${O2LAB_SNAPSHOT_URL:-https://snapshot.debian.org}
+
+# snapshot_get PATH FILE: fails if the archive has no such path, and exits after any other error.
+snapshot_get() {
+  local reply
+  require_tool curl curl
+  if reply=$(curl -qfsSL --proto-redir =https --connect-timeout 30 --speed-time 120 --retry 2 -o "$2" "$snapshot_url/$1" 2>&1); then return; fi
+  [[ $reply == *'error: 404'* ]] ||
+    die 3 "the mirror does not have this kernel, and $snapshot_url cannot be read: ${reply##*curl: }; check the network and https_proxy"
+  return 1
+}
+
+# snapshot_query PATH FILTER: prints the results of a query through a jq filter. Prints nothing for an unknown package or version.
+snapshot_query() (
+  reply_file=$(mktemp)
+  trap 'rm -f "$reply_file"' EXIT
+  snapshot_get "mr/$1" "$reply_file" || exit 0
+  jq -r ".result[] | $2" "$reply_file" 2>/dev/null || die 3 "$snapshot_url/mr/$1: the reply is not the expected JSON: check https_proxy, or try again later"
+)
+
+# Prints "NAME VERSION" for each package that was built from source_version. A newer kernel for an old Debian release has the Linux
+# version in the name of its source package.
+snapshot_list_packages() {
+  local source
+  for source in linux "linux-$source_base"; do
+    snapshot_query "package/$source/$source_version/binpackages" '"\(.name) \(.version)"' || exit
+  done
+}
+
+snapshot_download() { # DIR PACKAGE=VERSION...
+  local package sum
+  for package in "${@:2}"; do
+    sum=$(snapshot_query "binary/${package/=//}/binfiles" 'select(.architecture == "amd64" or .architecture == "all").hash') || exit
+    sum=${sum%%$'\n'*}
+    { [[ $sum =~ ^[0-9a-f]{40}$ ]] && snapshot_get "file/$sum" "$1/$sum.deb"; } || die 3 "$snapshot_url has no file for $package: use another version"
+    [[ $(sha1sum <"$1/$sum.deb") == "$sum "* ]] || die 3 "$package: the download from $snapshot_url has a wrong checksum: try again"
+  done
+}

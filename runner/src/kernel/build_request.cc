@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "kernel/build_request.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <mutex>
+
+#include "base/strings.h"
+#include "kernel/builds.h"
+
+namespace o2lab {
+
+namespace {
+
+constexpr const char* kRequestsDir = "build/requests";
+constexpr const char* kDefaultKernelFile = "build/default-kernel";
+
+struct DefinedKernels {
+  std::mutex mutex;
+  std::map<std::string, BuildVariables> requests;
+};
+
+DefinedKernels& defined_kernels() {
+  static DefinedKernels all;
+  return all;
+}
+
+BuildVariables defined_request(const KernelRef& kernel) {
+  DefinedKernels& all = defined_kernels();
+  const std::lock_guard lock(all.mutex);
+  const auto found = all.requests.find(kernel.name());
+  return found == all.requests.end() ? BuildVariables() : found->second;
+}
+
+/// Earlier releases stored no request, so it is derived from the result of the build, if there is one.
+BuildVariables request_of_existing_build(const fs::path& repository, const KernelRef& flavour) {
+  using nlohmann::json;
+  BuildVariables out{{"KERNEL", flavour.name()}, {"KERNEL_SRC", ""}, {"SERIES", ""}, {"FIXES", ""}};
+  KernelBuild build;
+  build.info = json::parse(read_file_or_empty(flavour.dir(repository) / "build.json"), nullptr, false);
+  if (!build.info.is_object()) return out;
+  const json source = build.info.value("source", json::object());
+  const std::string recorded = source.value("recorded", ""), version = source.value("version", "");
+  out["KERNEL_SRC"] = source_of(build) + (recorded.empty() || recorded == version ? "" : "@" + version);
+  // The path of the default series may belong to another checkout that made the same build.
+  if (const std::string series = build.info.value("series", "");
+      !series.ends_with("/kernel-config/patches/series"))
+    out["SERIES"] = series;
+  const auto is_fix = [](const json& patch) { return patch.value("origin", "fixes") == "fixes"; };
+  if (has_patches(build) && std::ranges::none_of(build.info.at("patches"), is_fix)) out["FIXES"] = "none";
+  return out;
+}
+
+}  // namespace
+
+std::string build_variable(const char* name) {
+  const char* value = std::getenv(name);
+  return value == nullptr ? "" : value;
+}
+
+BuildVariables read_build_request(const fs::path& repository, const std::string& name) {
+  BuildVariables out;
+  for (const std::string& line : split_lines(read_file_or_empty(repository / kRequestsDir / name)))
+    if (const size_t sign = line.find('='); sign != std::string::npos)
+      out[line.substr(0, sign)] = line.substr(sign + 1);
+  return out;
+}
+
+void write_build_request(const fs::path& repository, const std::string& name, const BuildVariables& request) {
+  if (read_build_request(repository, name) == request) return;
+  std::string text;
+  for (const auto& [key, value] : request) text += fmt::format("{}={}\n", key, value);
+  std::error_code ignored;
+  fs::create_directories(repository / kRequestsDir, ignored);
+  write_file(repository / kRequestsDir / name, text);
+}
+
+void define_kernel(const KernelRef& kernel, BuildVariables request) {
+  DefinedKernels& all = defined_kernels();
+  const std::lock_guard lock(all.mutex);
+  all.requests[kernel.name()] = std::move(request);
+}
+
+BuildVariables requested_variables(const fs::path& repository, const KernelRef& kernel) {
+  if (kernel.is_debian()) return {{"KERNEL", kernel.name()}};
+  BuildVariables out = defined_request(kernel);
+  if (out.empty() && kernel.is_well_formed()) out = read_build_request(repository, kernel.name());
+  return out.empty() && kernel.is_flavour() ? request_of_existing_build(repository, kernel) : out;
+}
+
+BuildVariables effective_variables(const fs::path& repository, const KernelRef& kernel) {
+  BuildVariables out = requested_variables(repository, kernel);
+  // Any other name stands for one particular source and set of patches.
+  if (!kernel.is_flavour() || kernel.name().starts_with("custom-")) return out;
+  for (const char* name : {"KERNEL_SRC", "SERIES", "FIXES"})
+    if (std::string value = build_variable(name); !value.empty()) out[name] = std::move(value);
+  return out;
+}
+
+void preserve_build_request(const fs::path& repository, const KernelRef& kernel) {
+  if (!kernel.is_debian() && !is_copied_build(kernel.dir(repository)))
+    write_build_request(repository, kernel.name(), requested_variables(repository, kernel));
+}
+
+std::string recorded_default_kernel(const fs::path& repository) {
+  return first_line(read_file_or_empty(repository / kDefaultKernelFile));
+}
+
+void record_default_kernel(const fs::path& repository, const KernelRef& kernel) {
+  if (recorded_default_kernel(repository) == kernel.name()) return;
+  write_file(repository / kDefaultKernelFile, kernel.name() + "\n");
+  fmt::print(stderr, "kernel: commands without --kernel now use {}\n", kernel.name());
+}
+
+bool is_copied_build(const fs::path& link) {
+  std::error_code ignored;
+  return fs::is_directory(fs::symlink_status(link, ignored));
+}
+
+}  // namespace o2lab
