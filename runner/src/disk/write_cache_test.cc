@@ -5,6 +5,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <sys/resource.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -246,21 +247,23 @@ TEST_F(SharedCache, PathKilledDuringAWriteBlocksNoOther) {
     // This only waits for the requests. Without it, qemu-io fills all 4 GB of buffers before it sends any.
     if (i % 32 == 31) many.emplace_back("aio_flush");
   }
-  for (int round = 0; round < 5; ++round) {
-    Process behind = io_in_background(*one_, many);
+  const auto kill_path_during_writes = [&] {
+    // The writer is killed at the end of this scope. It would take seconds to fail its remaining requests.
+    const Process writer = io_in_background(*one_, many);
     wait_for_writes(*one_, 40);
     ::kill(one_->pid(), SIGKILL);
-    behind.wait(Deadline::in(kIoTimeout));
+    siginfo_t ignored{};
+    ::waitid(P_PID, static_cast<id_t>(one_->pid()), &ignored, WEXITED | WNOWAIT);
+  };
+  for (int round = 0; round < 5; ++round) {
+    kill_path_during_writes();
     EXPECT_TRUE(DiskPathTest::io(*two_, {"write -P 7 40M 4k", "read -P 7 40M 4k"}).status.ok());
     one_.reset();
     fs::remove(folder_ / "disk-node1.log");
     one_ = start(1);
   }
   io(*two_, {"write -P 9 0 32M", "flush"});
-  Process behind = io_in_background(*one_, many);
-  wait_for_writes(*one_, 40);
-  ::kill(one_->pid(), SIGKILL);
-  behind.wait(Deadline::in(kIoTimeout));
+  kill_path_during_writes();
   EXPECT_GT(lose().lost, 0U);
   for (uint64_t at = 0; at < 32 * kMiB; at += 4096) ASSERT_EQ(byte_at(at), 9) << at;
 }

@@ -4,7 +4,9 @@
 #include <gtest/gtest.h>
 
 #include <cmath>
+#include <optional>
 #include <random>
+#include <vector>
 
 namespace o2lab {
 namespace sequential_test {
@@ -44,12 +46,15 @@ template <class Interval>
 int count_ever_wrong(double rate, const Interval& interval) {
   Random random(1);
   int wrong = 0;
+  // The sequences pass through the same few states, and an interval is expensive.
+  std::vector<std::vector<std::optional<Range>>> ranges(1001, std::vector<std::optional<Range>>(1001));
   for (int run = 0; run < 1000; ++run) {
     int64_t hits = 0;
     for (int64_t n = 1; n <= 1000; ++n) {
       hits += happens(random, rate) ? 1 : 0;
-      const Range range = interval(hits, n);
-      if (range.low > rate || range.high < rate) {
+      std::optional<Range>& range = ranges[n][hits];
+      if (!range) range = interval(hits, n);
+      if (range->low > rate || range->high < rate) {
         ++wrong;
         break;
       }
