@@ -12,6 +12,7 @@
 #include "base/temporary_dir.h"
 #include "bugs/bug.h"
 #include "bugs/expected_failures.h"
+#include "campaign/fuzz_state.h"
 #include "commands/try/patch_answer.h"
 #include "report/json.h"
 
@@ -32,7 +33,7 @@ class ReleasedFiles : public testing::TestWithParam<const char*> {
 
   const TemporaryDir dir_{testing::TempDir()};
 };
-INSTANTIATE_TEST_SUITE_P(Release, ReleasedFiles, testing::Values("be58cc3"));
+INSTANTIATE_TEST_SUITE_P(Release, ReleasedFiles, testing::Values("be58cc3", "520bbca"));
 
 TEST_P(ReleasedFiles, PatternsStillMatchTheRecordedFailures) {
   std::vector<std::string> names;
@@ -90,6 +91,22 @@ TEST_P(ReleasedFiles, TryJsonKeepsItsKeys) {
   add_keys(patch_result_json(answer), "", new_keys);
   ASSERT_TRUE(old_keys.contains("/differences/0/with/failed"));
   for (const std::string& key : old_keys) EXPECT_TRUE(new_keys.contains(key)) << key;
+}
+
+class ReleasedFuzzRun : public ReleasedFiles {};
+INSTANTIATE_TEST_SUITE_P(Release, ReleasedFuzzRun, testing::Values("520bbca"));
+
+TEST_P(ReleasedFuzzRun, StateKeepsItsValues) {
+  const FuzzState state = FuzzState::load(dir_.path() / "runs/fuzz");
+  EXPECT_EQ(state.bugs.size(), 1U);
+  state.save(dir_.path());
+  for (const nlohmann::json& change :
+       nlohmann::json::diff(json_in("runs/fuzz/fuzz.json"), json_in("fuzz.json")))
+    EXPECT_EQ(change.at("op"), "add") << change;
+}
+
+TEST_P(ReleasedFuzzRun, ListOfKnownBugsIsRead) {
+  EXPECT_EQ(load_known_fuzz_bugs(dir_.path() / "cases/fuzz-known.toml").size(), 24U);
 }
 
 }  // namespace released_files_test

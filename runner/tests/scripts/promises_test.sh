@@ -101,6 +101,35 @@ recorded_night() {
   check_o2lab 0 '^4 passed, 0 failed' report night/merged/latest
 }
 
+recorded_nightly_directory() {
+  cp nights/matrix.json "$tmp/matrix.json"
+  check_script "$(<printed/nightly.exit)" '^main +0 +0 +1 +1 ' "$repository/lab/nightly/o2lab-nightly" report --dir nights --table nightly.table
+  check_json_keeps values matrix.json "$tmp/matrix.json" nights/matrix.json
+  check_o2lab 0 'Bug\.UnlinkKeepsCtime' history --results nights/history/main
+}
+
+recorded_costs() {
+  check_o2lab 0 '^1 passed, ' report runs/costs
+  check_json_keeps values costs/results.json before/costs/results.json runs/costs/results.json
+  check_o2lab 0 'Cost\.SmallFiles' history --results runs
+}
+
+recorded_fuzz_run() {
+  local folders=(runs/fuzz/findings/*)
+  check_o2lab 1 ' 1 failed' report runs/fuzz
+  check_json_keeps values fuzz/results.json before/fuzz/results.json runs/fuzz/results.json
+  cp -r "${folders[@]}" cases/bugs
+  check_o2lab 0 "^${folders[0]##*/}\$" repro
+}
+
+recorded_bundle() {
+  # repro.sh asks for the packages of the Debian release on which it was recorded.
+  mkdir bin
+  printf '#!/bin/sh\nprintf installed\n' | install /dev/fd/0 bin/dpkg-query
+  tar -caf bundle.tar.zst bundle
+  PATH=$PWD/bin:$PATH check_o2lab 0 '^repro .* --repeat 3' repro bundle.tar.zst --repeat 3
+}
+
 recorded_on_nodes() {
   local journal=runs/interrupted/progress.jsonl known
   if [[ ! -e $repository/build/kernel/stock || ! -e $repository/build/kernel/stock@none ]]; then
@@ -151,6 +180,8 @@ for archive in "$data"/*.tar.xz; do
   if [[ -d $tmp/$release/runs ]]; then
     add_empty_builds "$tmp/$release"
     for part in recorded_{cases,history,runs,night}; do in_release_checkout "$part"; done
+    [[ $release != be58cc3 ]] || continue
+    for part in recorded_{nightly_directory,costs,fuzz_run,bundle}; do in_release_checkout "$part"; done
   else
     stored_files
   fi
@@ -181,9 +212,15 @@ check_o2lab 0 'case\.cc' new-bug name-lost-after-read-error
 
 make -C "$repository" -p help >"$tmp/targets"
 for target in deps kernel image runner test lab-test smoke night-builds lab-nightly judge-test morning-test try-test hosts-test packages posting \
-  servers bench bench-peers format lint clean distclean; do
+  servers bench bench-peers format lint clean distclean all sanitizer-test ci-build ci-shard ci-report reproducer-test debug-test kvm-test \
+  container-test check-fixes bug-list browser debugger; do
   check "make $target" grep -q "^$target:" "$tmp/targets"
 done
+for script in lab/{install-packages,choose-cases,record-times}.sh runner/tests/{browser,docs,planted,promises,robust}_test.sh \
+  runner/tests/{docs_examples,first_run_bench,fuzz_benchmark,include_order,large_run_bench,record_release,same_output}.sh; do
+  check "$script exists" test -x "$repository/$script"
+done
+check_script 0 '^fence-late$' "$repository/runner/tests/planted_test.sh" --list
 # check_make_runs REGEX ARGUMENT…: checks that make would run a command that matches. The command is printed instead of run.
 check_make_runs() {
   # shellcheck disable=SC2016 # for the shell of make

@@ -8,9 +8,8 @@ set -euo pipefail
 
 (($# == 2)) || { echo 'usage: record_release.sh CHECKOUT WORK_DIR' >&2; exit 2; }
 unset CDPATH GTEST_TOTAL_SHARDS GTEST_SHARD_INDEX SERIES
-releases=$(cd "$(dirname "$(realpath "$0")")/../../testdata/releases" && pwd)
+tools=$(dirname "$(realpath "$0")")
 checkout=$(realpath "$1")
-release=$(git -C "$checkout" rev-parse --short=7 HEAD)
 mkdir -p "$2"
 cd "$2"
 work=$PWD
@@ -69,13 +68,24 @@ try_patch() {
   run try try try/patch.diff --cases try/new-name.sh --topology short --json
 }
 
+# Two nights of o2lab-nightly. The second has the unpatched kernel, and therefore a known failure and a skip.
+nightly() {
+  local launcher=(env KERNEL_SRC=6.12 lab/nightly/o2lab-nightly --dir nights --table nightly.table --keep all --jobs 1 "$one" Bug.UnlinkKeepsCtime)
+  echo 'main | cases | stock | | --topology short --bundles 0' >nightly.table
+  "${launcher[@]}"
+  echo 'main | cases | stock@none | | --topology short --bundles 0' >nightly.table
+  "${launcher[@]}"
+}
+
 record passed run passed run "$one" Bug.UnlinkKeepsCtime --repeat 2
 record filtered run filtered run "$one" "$two" "--gtest_filter=$one"
 record no-skips run no-skips run "$one" Locking.QuorumLockIsSafeAgainstTheIdleTimer --no-skips
 record rate run rate run "$one" --until-confident 0.95 --rate 0.05 --repeat 2
 record known run known run --kernel stock@none --bundles 0 Bug.{AppendLost,AttributeTotal,CopyWithinFileFails,EmptyFileShowsOldData} \
   Bug.{FailedWriteStaysOrphaned,RmdirOfUnreadDirectory,ShortRegionName,UuidOfUnreadableDisk} Debugfs.ListsOfO2netAreReadInSilence
-record failed run failed run Storage.AdjacentSectorsOfAllNodesAreAllKept --naive-disk --bundles 0
+record failed run failed run Storage.AdjacentSectorsOfAllNodesAreAllKept --naive-disk --bundles 1
+# Costs raise history.db to its newest format.
+record costs run costs run Cost.SmallFiles
 record night night
 record history.json build/o2lab history --json --results runs
 record compare.json build/o2lab compare runs/passed runs/rate --json --results runs
@@ -86,20 +96,7 @@ record list.json build/o2lab list --json
 record doctor.json build/o2lab doctor --json
 record try.json try_patch
 record bisect run bisect bisect "$one" --find fix --parts --good 04 --bad 03
+record fuzz run fuzz fuzz --kernel stock@none --seed 1 --time 2m --until-fail --jobs 1
+record nightly nightly
 
-rm -rf archive
-mkdir archive
-{
-  find cases lab/*.toml try printed/*.{exit,json} -type f ! -name '*.md' ! -name .shellcheckrc ! -regex 'cases/[^/]*\.h'
-  find runs night \( -type l -o -name '*.json' -o -name '*.jsonl' -o -name history.db \) ! -name heartbeat.json
-} | tar -c -T - | tar -x -C archive
-cd archive
-# The events of these runs would take most of the space, and the other runs already cover the format.
-rm -f runs/{known,failed,try,bisect}/events.jsonl
-host=$(jq -r .host.name runs/passed/run.json)
-grep -rlIF -e "$work" -e "$checkout" -e "$HOME" -e "$host" runs night printed |
-  xargs sed -i -e "s|$(uname -r)|6.1.0|g" -e "s|$work|/srv/o2lab|g" -e "s|$checkout|/srv/o2lab|g" -e "s|$HOME/\.|/home/o2lab/.|g" -e "s|\"$host\"|\"lab-host\"|g"
-sqlite3 runs/history.db "UPDATE runs SET host = 'lab-host', dir = replace(dir, '$work', '/srv/o2lab'),
-  command = replace(command, '$work', '/srv/o2lab'); UPDATE cases SET reason = replace(reason, '$work', '/srv/o2lab'); VACUUM"
-tar -c --sort=name --owner=0 --group=0 --numeric-owner -- * | xz -9e >"$releases/$release.tar.xz"
-ls -l "$releases/$release.tar.xz"
+exec "$tools/pack_release.sh" "$checkout"
