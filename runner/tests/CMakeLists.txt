@@ -3,16 +3,16 @@
 #   unit, scripts   `make test`
 #   lint            `make test` in this project's CI
 #   nodes           `make lab-test` in this project's CI, after the cases
-#   nightly         the nightly configuration `tools`; with the second label itemized, another configuration runs the test in parts
+#   nightly         the nightly configuration `tools`, which ignores AFTER; `planted` runs planted-defects, one defect at a time
 cmake_minimum_required(VERSION 3.25)
 project(o2lab_tests LANGUAGES NONE)
 enable_testing()
 cmake_path(SET CHECKOUT NORMALIZE ${CMAKE_SOURCE_DIR}/../..)
 
-# o2lab_test(NAME LABELS LIMIT COMMAND… [AFTER TEST] [NEEDS root|PROGRAM…] [SIGNAL NAME])
+# o2lab_test(NAME LABEL LIMIT COMMAND… [AFTER TEST] [NEEDS root|PROGRAM…] [SIGNAL NAME])
 # The command runs at the top of the checkout, and gets SIGNAL after LIMIT seconds. CTest's own timeout would leave it no time to
 # clean up. Tests with a long limit start first. A test is skipped if the host lacks what it NEEDS.
-function(o2lab_test name labels limit)
+function(o2lab_test name label limit)
   cmake_parse_arguments(PARSE_ARGV 3 arg "" "AFTER;SIGNAL" NEEDS)
   if(NOT arg_SIGNAL)
     set(arg_SIGNAL TERM)
@@ -22,9 +22,9 @@ function(o2lab_test name labels limit)
   endif()
   add_test(NAME ${name} WORKING_DIRECTORY ${CHECKOUT}
            COMMAND ${CHECKOUT}lab/make/part.sh ${name} ${limit} ${arg_SIGNAL} ${arg_UNPARSED_ARGUMENTS})
-  set_tests_properties(${name} PROPERTIES LABELS "${labels}" COST ${limit} SKIP_RETURN_CODE 77 FIXTURES_SETUP ${name}
+  set_tests_properties(${name} PROPERTIES LABELS ${label} COST ${limit} SKIP_RETURN_CODE 77 FIXTURES_SETUP ${name}
                        FIXTURES_REQUIRED "${arg_AFTER}")
-  if(labels MATCHES "nodes|nightly")
+  if(label MATCHES "nodes|nightly")
     set_tests_properties(${name} PROPERTIES RUN_SERIAL ON)
   endif()
 endfunction()
@@ -60,7 +60,7 @@ set_tests_properties(compile-runner-tests compile-releases PROPERTIES RESOURCE_L
 
 o2lab_test(robustness nodes 2000 runner/tests/nodes/robust_test.sh)
 o2lab_test(releases-on-nodes nodes 900 env O2LAB_MINIMAL=yes runner/tests/scripts/promises_test.sh
-           Heartbeat.RegionOnDiskNamesTheMountedNodes AFTER compile-releases)
+           --kernel stock Heartbeat.RegionOnDiskNamesTheMountedNodes AFTER compile-releases)
 
 # A nightly run starts these in a directory with its own builds. Tests that need git or the Makefile name the checkout.
 o2lab_test(debugging nightly 1800 runner/tests/nodes/debug_test.sh NEEDS gdb)
@@ -77,4 +77,4 @@ o2lab_test(slurm-time-limit nightly 900 lab/nightly/limit_test.sh NEEDS root slu
 foreach(release bookworm trixie)
   o2lab_test(fresh-${release} nightly 10800 env CASES=Heartbeat ${CHECKOUT}runner/tests/nodes/hosts_test.sh ${release} NEEDS root)
 endforeach()
-o2lab_test(planted-defects "nightly;itemized" 14400 runner/tests/nodes/planted_test.sh NEEDS chromium)
+o2lab_test(planted-defects nightly 14400 runner/tests/nodes/planted_test.sh NEEDS chromium)

@@ -1,1 +1,1 @@
-scripts/browser_test.sh
+lib/forward.sh

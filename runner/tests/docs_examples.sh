@@ -1,1 +1,1 @@
-nodes/docs_examples.sh
+lib/forward.sh

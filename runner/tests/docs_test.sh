@@ -1,1 +1,1 @@
-scripts/docs_test.sh
+lib/forward.sh

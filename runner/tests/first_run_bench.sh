@@ -1,1 +1,1 @@
-bench/first_run_bench.sh
+lib/forward.sh

@@ -1,1 +1,1 @@
-bench/fuzz_benchmark.sh
+lib/forward.sh

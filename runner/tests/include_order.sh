@@ -1,1 +1,1 @@
-lint/include_order.sh
+lib/forward.sh

@@ -1,1 +1,1 @@
-bench/large_run_bench.sh
+lib/forward.sh

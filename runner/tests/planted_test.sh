@@ -1,1 +1,1 @@
-nodes/planted_test.sh
+lib/forward.sh

@@ -1,1 +1,1 @@
-scripts/promises_test.sh
+lib/forward.sh

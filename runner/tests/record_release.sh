@@ -1,1 +1,1 @@
-tools/record_release.sh
+lib/forward.sh

@@ -1,1 +1,1 @@
-nodes/robust_test.sh
+lib/forward.sh

@@ -1,1 +1,1 @@
-tools/same_output.sh
+lib/forward.sh

@@ -136,12 +136,21 @@ run_one_planted_defect() {
 
 run_planted() { run_each_item run_one_planted_defect; }
 
-list_tools() { "$repository/lab/make/ctest.sh" --list | jq -r 'select(.labels == ["nightly"]) | "item \(.name)"'; }
+list_tools() {
+  "$repository/lab/make/ctest.sh" --list | jq -r 'select(.labels == ["nightly"] and .name != "planted-defects") | "item \(.name)"'
+}
 
 run_one_tool_test() {
   local test_command
   mapfile -t test_command < <("$repository/lab/make/ctest.sh" --list | jq -r --arg name "$1" 'select(.name == $name).command[]')
-  run_script env -C "$root" KERNEL="$kernel" "${test_command[@]}"
+  if ((${#test_command[@]} == 0)); then
+    echo "runner/tests/CMakeLists.txt has no test $1"
+    code=3
+    return
+  fi
+  # The tests would take the settings of the night for their own.
+  run_script env -C "$root" --unset={MAKEFLAGS,MAKEOVERRIDES,KERNEL,CASES,PATTERNS,ARGS,LABS,LEGS,BUDGET} O2LAB_TEST_KERNEL="$kernel" \
+    "${test_command[@]}"
   case $code in
     77) skip_reason=$(tail -n 1 "$log") ;;
     2) code=1 ;; # make exits with 2 for any failure

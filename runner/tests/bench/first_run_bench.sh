@@ -9,7 +9,7 @@
 set -euo pipefail
 
 unset CDPATH
-repository=$(cd "$(dirname "$(realpath "$0")")/../../.." && pwd)
+repository=$(cd "$(dirname "$0")/../../.." && pwd)
 logs=$repository/results/first-run-bench
 rows=('bare checkout to the first verdict' 'bare checkout to the end' 'the selection on a new patch'
   'edit a line of fs/ocfs2 to the end of make smoke' 'checkpoints after the first run')

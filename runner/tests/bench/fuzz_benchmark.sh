@@ -8,7 +8,7 @@
 set -euo pipefail
 
 unset CDPATH
-repository=$(cd "$(dirname "$(realpath "$0")")/../../.." && pwd)
+repository=$(cd "$(dirname "$0")/../../.." && pwd)
 O2LAB=${O2LAB:-$repository/build/o2lab} SEED=${SEED:-1} JOBS=${JOBS:-1}
 results=$repository/results/fuzz-benchmark
 

@@ -8,7 +8,7 @@ set -euo pipefail
 
 (($# >= 2)) || { echo 'usage: large_run_bench.sh RUN_DIR CASES…' >&2; exit 2; }
 # shellcheck source=runner/tests/lib/lib.sh
-source "$(dirname "$(realpath "$0")")/../lib/lib.sh"
+source "$(dirname "$0")/../lib/lib.sh"
 trap 'rm -rf "$tmp" "$rt"' EXIT
 cp -rH "$1" "$tmp/real"
 shift

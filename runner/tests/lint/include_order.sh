@@ -4,7 +4,7 @@
 # this list. Directories in one line do not include each other, so no command includes another. Tests may include any header.
 set -euo pipefail
 unset CDPATH
-cd "$(dirname "$(realpath "$0")")/../../src"
+cd "$(dirname "$0")/../../src"
 
 order='base
 vm net disk ssh console kernel bash help

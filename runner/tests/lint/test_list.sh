@@ -9,8 +9,8 @@ cd "$(dirname -- "$0")/../../.."
 scripts=$(git ls-files -co --exclude-standard '*_test.sh' '*/test.sh' kernel-config/gates.sh ':!images/cloud/servers_test.sh' |
   while read -r file; do if [[ -f $file && ! -L $file ]]; then echo "$file"; fi; done)
 problems=$(lab/make/ctest.sh --list | jq -rs --arg scripts "$scripts" '
-  (.[] | select(any(.labels[]; IN("unit", "scripts", "lint", "nodes", "nightly")) | not)
-    | "nothing runs the test \(.name): give it the label unit, scripts, nodes or nightly"),
+  (.[] | select(.labels | join(" ") | IN("unit", "scripts", "lint", "nodes", "nightly") | not)
+    | "nothing runs the test \(.name): give it one of the labels unit, scripts, nodes or nightly"),
   (($scripts | split("\n")) - [.[].command[] | ltrimstr(env.PWD + "/")] | .[] | "nothing runs \(.): add it")
   | "runner/tests/CMakeLists.txt: \(.)"')
 if [[ -n $problems ]]; then

@@ -13,7 +13,7 @@ trap 'kill_lab_processes; rm -rf "$tmp" "$rt"' EXIT
 set -E
 trap '((BASH_SUBSHELL)) || not_ok "the test ends early" "in ${FUNCNAME[*]:-main}: $BASH_COMMAND"' ERR
 limit=300
-kernel=${1:-${KERNEL:-stock}}
+kernel=${1:-${O2LAB_TEST_KERNEL:-stock}}
 # The topology three-node declares a node dead after 8 s, and fences an isolated one after 16 s.
 hold_seconds=25
 

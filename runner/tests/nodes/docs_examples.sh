@@ -8,7 +8,7 @@
 # Exit codes: 0 passed, 1 an example failed, 2 bad usage.
 set -euo pipefail
 unset CDPATH
-repository=$(cd -P "$(dirname "$(realpath "$0")")/../../.." && pwd)
+repository=$(cd -P "$(dirname "$0")/../../.." && pwd)
 
 die() {
   echo "docs_examples.sh: $1" >&2

@@ -9,7 +9,7 @@ set -euo pipefail
 # shellcheck source=runner/tests/lib/lib.sh
 source "$(dirname "$0")/../lib/lib.sh"
 export O2LAB_ROOT=${O2LAB_ROOT:-$repository}
-kernel=${1:-${KERNEL:-stock}} further_cases=("${@:2}")
+kernel=${1:-${O2LAB_TEST_KERNEL:-stock}} further_cases=("${@:2}")
 image=$O2LAB_ROOT/build/image/cloud-host
 port=$((20000 + RANDOM % 10000))
 limit=3600 # for each call of `lab`

@@ -6,9 +6,9 @@
 set -euo pipefail
 
 # shellcheck source=runner/tests/lib/lib.sh
-source "$(dirname "$(realpath "$0")")/../lib/lib.sh"
+source "$(dirname "$0")/../lib/lib.sh"
 # shellcheck source=runner/tests/lib/browser_lib.sh
-source "$(dirname "$(realpath "$0")")/../lib/browser_lib.sh"
+source "$(dirname "$0")/../lib/browser_lib.sh"
 export O2LAB_ROOT=$repository
 unset GTEST_TOTAL_SHARDS GTEST_SHARD_INDEX SERIES KERNEL_SRC
 export GTEST_BRIEF=1

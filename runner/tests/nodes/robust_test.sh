@@ -6,7 +6,7 @@
 set -euo pipefail
 
 # shellcheck source=runner/tests/lib/lib.sh
-source "$(dirname "$(realpath "$0")")/../lib/lib.sh"
+source "$(dirname "$0")/../lib/lib.sh"
 export O2LAB_ROOT=$repository
 unset GTEST_TOTAL_SHARDS GTEST_SHARD_INDEX
 export GTEST_BRIEF=1

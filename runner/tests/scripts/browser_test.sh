@@ -6,11 +6,11 @@
 set -euo pipefail
 
 # shellcheck source=runner/tests/lib/lib.sh
-source "$(dirname "$(realpath "$0")")/../lib/lib.sh"
+source "$(dirname "$0")/../lib/lib.sh"
 # shellcheck source=runner/tests/lib/release_lib.sh
-source "$(dirname "$(realpath "$0")")/../lib/release_lib.sh"
+source "$(dirname "$0")/../lib/release_lib.sh"
 # shellcheck source=runner/tests/lib/browser_lib.sh
-source "$(dirname "$(realpath "$0")")/../lib/browser_lib.sh"
+source "$(dirname "$0")/../lib/browser_lib.sh"
 trap 'rm -rf "$tmp" "$rt"' EXIT
 error=$(browser_error)
 if [[ -n $error ]]; then

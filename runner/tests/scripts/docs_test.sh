@@ -5,7 +5,7 @@
 set -euo pipefail
 
 # shellcheck source=runner/tests/lib/lib.sh
-source "$(dirname "$(realpath "$0")")/../lib/lib.sh"
+source "$(dirname "$0")/../lib/lib.sh"
 trap 'rm -rf "$tmp" "$rt"' EXIT
 export O2LAB_ROOT=$repository LC_ALL=C.UTF-8
 unset COLUMNS GTEST_TOTAL_SHARDS GTEST_SHARD_INDEX

@@ -8,9 +8,9 @@
 set -euo pipefail
 
 # shellcheck source=runner/tests/lib/lib.sh
-source "$(dirname "$(realpath "$0")")/../lib/lib.sh"
+source "$(dirname "$0")/../lib/lib.sh"
 # shellcheck source=runner/tests/lib/release_lib.sh
-source "$(dirname "$(realpath "$0")")/../lib/release_lib.sh"
+source "$(dirname "$0")/../lib/release_lib.sh"
 trap 'kill_lab_processes; rm -rf "$tmp" "$rt"' EXIT
 unset GTEST_TOTAL_SHARDS GTEST_SHARD_INDEX MAKEFLAGS KERNEL KERNEL_SRC SERIES STACK CASES ARGS LABS O2LAB_CI
 
