@@ -539,7 +539,8 @@ run_skipped --json >"$tmp/out" 2>"$tmp/err"
 check 'run --json: stdout is results.json and nothing else' cmp "$tmp/out" "$tmp/results/latest/results.json"
 check 'run --json: the summary goes to stderr' grep -q '^0 passed, 0 failed, 1 skipped' "$tmp/err"
 refused 'run --json: no run to print' 2 'list --json' run --json --gtest_list_tests
-check 'run.json has the version' test "o2lab $(jq -r .host.o2lab "$tmp/results/latest/run.json")" = "$(lab --version)"
+check 'run.json has the version and the commit' \
+  test "$(jq -r '.host | "o2lab \(.o2lab) (commit \(.o2lab_commit))"' "$tmp/results/latest/run.json")" = "$(lab --version)"
 check 'a log of stdout and stderr names a case once' test "$(run_skipped 2>&1 | grep -v '^repeat ' | grep -c 'LinksComeAndGo')" = 1
 check "a pipe for stdout alone gets GoogleTest's lines" grep -q '^\[ RUN ' <(run_skipped 2>"$tmp/err")
 
