@@ -32,7 +32,7 @@ not_compiled='(Documentation|tools|samples|LICENSES)/|(MAINTAINERS|CREDITS|[.]ma
 # select_base_kernel BASE: sets the environment variables for build.sh. Sets base_link to BASE if BASE is the name of a kernel in
 # build/kernel.
 select_base_kernel() {
-  local built=${here%/*}/build/kernel/${1%%@*}/build.json version
+  local built=${here%/*}/build/kernel/${1%%@*}/build.json request=${here%/*}/build/requests/${1%%@*} version
   base_link=
   unset SERIES_END WITHOUT
   PATCHES=
@@ -40,7 +40,11 @@ select_base_kernel() {
     KERNEL=${BASH_REMATCH[1]} base_link=$1
     local variant=${BASH_REMATCH[3]}
     if [[ $variant && -f $here/planted/$variant.patch ]]; then PATCHES=$here/planted/$variant.patch$'\n'; else export SERIES_END=$variant; fi
-    if [[ -f $built && -z ${KERNEL_SRC:-} ]]; then
+    if [[ -f $request && -z ${KERNEL_SRC:-} ]]; then
+      KERNEL_SRC=$(sed -n 's/^KERNEL_SRC=//p' "$request")
+      SERIES=${SERIES:-$(sed -n 's/^SERIES=//p' "$request")}
+      FIXES=${FIXES:-$(sed -n 's/^FIXES=//p' "$request")}
+    elif [[ -f $built && -z ${KERNEL_SRC:-} ]]; then
       KERNEL_SRC=$(jq -r '.source | if .kind != "debian" then .path elif .version == (.recorded // .version) then .base else .base + "@" + .version end' "$built")
       local series
       series=$(jq -r .series "$built")
@@ -65,7 +69,7 @@ select_base_kernel() {
     base_link=
     if [[ $KERNEL == stock ]]; then KERNEL=lab; fi
   fi
-  export KERNEL KERNEL_SRC SERIES PATCHES
+  export KERNEL KERNEL_SRC SERIES FIXES PATCHES
 }
 
 # Prints the patch without its changes to files that are not compiled, such as documentation.

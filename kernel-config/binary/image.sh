@@ -37,8 +37,10 @@ find_kernel_image() {
   image=${images[0]}
   release=$(release_of_image "$image")
   for other in "${images[@]:1}"; do
+    if cmp -s "$image" "$other"; then continue; fi
     other=$(release_of_image "$other")
-    [[ $other == "$release" ]] || refuse "there are several kernels, $release and $other: give the image or the packages of one"
+    if [[ $other == "$release" ]]; then other='another build of it'; fi
+    refuse "there are several kernels, $release and $other: give the image or the packages of one"
   done
 }
 

@@ -18,8 +18,8 @@ identify_inputs() {
     check_tree_is_up_to_date
     source_id=$(identify_built_tree | short_sha256)
   else
-    source_id=$({ find -H "${package_files[@]}" "${roots[@]}" -xdev -type f \( -name '*.ko*' -o -name 'vmlinu*' -o -name '*config*' -o -name 'bzImage*' \
-      -o -name 'modules.*' \) -printf '%p %s %C@\n' 2>/dev/null || true; } | sort | short_sha256)
+    source_id=$({ find -H "${package_files[@]}" "${roots[@]}" -xdev -xtype f \( -name '*.ko*' -o -name 'vmlinu*' -o -name '*config*' -o -name 'bzImage*' \
+      -o -name 'modules.*' \) -exec stat -L -c '%n %s %.9Z' {} + 2>/dev/null || true; } | sort | short_sha256)
     for path in "${package_files[@]}" "${roots[@]}"; do
       if [[ -f $path ]]; then source_id+=$(stat -L -c ' %n %s %.9Z' "$path"); fi
     done
@@ -50,6 +50,9 @@ classify_input() { # PATH
     built_tree=$tree
   elif [[ -d $1 ]]; then
     found=("$1"/*.{deb,ddeb,rpm})
+    if ((${#found[@]})) && [[ -n $(find "$1" -maxdepth 2 \( -name 'vmlinuz*' -o -name 'bzImage*' \) -print -quit) ]]; then
+      die 2 "$1: the directory has both packages and a kernel image: give the files of one kernel"
+    fi
     if ((${#found[@]})); then package_files+=("${found[@]}"); else roots+=("$1"); fi
   elif [[ $1 =~ \.(d?deb|rpm)$ ]] || is_deb "$1" || is_rpm "$1"; then
     package_files+=("$1")

@@ -16,7 +16,10 @@ has_module() { [[ -n ${module_paths[$1]:-}${is_built_in[$1]:-} ]]; }
 link_modules_of() { # DIR [SUBDIR]
   local directory file files
   local -A by_directory=()
-  while IFS= read -r file; do by_directory[${file%/*}]+=$1/$file$'\n'; done
+  while IFS= read -r file; do
+    if [[ -e $all_modules/$file ]] && ! cmp -s "$all_modules/$file" "$1/$file"; then refuse "there are several builds of ${file##*/}: give the packages of one"; fi
+    by_directory[${file%/*}]+=$1/$file$'\n'
+  done
   mkdir -p "$all_modules/${2:-}"
   env -C "$all_modules/${2:-}" mkdir -p -- . "${!by_directory[@]}"
   for directory in "${!by_directory[@]}"; do
@@ -30,7 +33,7 @@ link_modules_of() { # DIR [SUBDIR]
 
 # Merges the modules of all inputs into the tree of links all_modules, and fills module_paths and is_built_in.
 link_all_modules() {
-  local directory name path
+  local directory name path type used=$'\n'$image
   all_modules=$store/lib/modules/$release other_release=''
   rm -rf "${store:?}/lib"
   mkdir -p "$all_modules"
@@ -38,13 +41,20 @@ link_all_modules() {
     list_tree_modules | link_modules_of "$built_tree" kernel
   else
     while IFS= read -r directory; do
+      used+=$'\n'$directory
       if [[ ${directory##*/} =~ ^[0-9]+\.[0-9]+ && ${directory##*/} != "$release" && $directory == */modules/* ]]; then
         other_release=${directory##*/}
       else
-        env -C "$directory" find . -type f -regex '.*[.]ko\([.]\(xz\|zst\|gz\)\)?' | link_modules_of "$directory"
+        # A link in a package could point to any file of the host.
+        if [[ $directory == "$cache"/* ]]; then type=-type; else type=-xtype; fi
+        env -C "$directory" find . "$type" f -regex '.*[.]ko\([.]\(xz\|zst\|gz\)\)?' | link_modules_of "$directory"
       fi
     done < <(find_in_roots -name modules.builtin -o -type d -regex '.*/modules/\([0-9][^/]*/\)?\(kernel\|updates\|extra\)' | sed 's,/[^/]*$,,' | sort -u)
   fi
+  for directory in "${roots[@]}"; do
+    [[ $directory == "$cache"/* || $used == *$'\n'"$directory"* ]] ||
+      die 2 "$directory: neither the kernel image nor installed modules are in this directory: put modules below lib/modules/$release/updates"
+  done
   # As for depmod, a module in updates/ or extra/ replaces the one in kernel/.
   while IFS= read -r path; do
     name=${path##*/} name=${name%.ko*} name=${name//-/_}

@@ -30,20 +30,28 @@ find_newer_source() {
   find "$1" -name .git -prune -o -name '*.[chS]' ! -name '*.mod.c' -newer "$built_tree/${newest#* }" -print -quit
 }
 
+# list_uncompiled_edits SOURCE_TREE: prints the source files that are newer than their object files, as after `make M=DIR`.
+list_uncompiled_edits() {
+  { find "$built_tree" -name '*.o' -printf '%T@ %P\n' && find "$1" -name .git -prune -o -name '*.[cS]' ! -name '*.mod.c' -printf '%T@ %P\n'; } |
+    awk '{ stem = substr($2, 1, length($2) - 2) } /[.]o$/ { built[stem] = $1; next } stem in built && $1 > built[stem] { print $2 }'
+}
+
 check_tree_is_up_to_date() {
-  local source directory file
+  local source directory file edits modules
   source=$(source_of_built_tree)
   [[ -f $built_tree/vmlinux ]] || refuse_unbuilt_tree 'the tree has no vmlinux'
   if grep -qx CONFIG_OCFS2_FS=m "$built_tree/.config" && [[ ! -f $built_tree/fs/ocfs2/ocfs2.ko || ! -f $built_tree/modules.order ]]; then
     refuse_unbuilt_tree 'the modules are not built'
   fi
+  edits=$(list_uncompiled_edits "$source")
   for directory in ${module_dirs//|/ }; do
-    file=$(list_tree_modules | sed -n "\\,^$directory/,p" | find_newer_source "$source/$directory")
+    modules=$(list_tree_modules | grep "^$directory/") || continue
+    file=$(grep -m1 "^$directory/" <<<"$edits" || find_newer_source "$source/$directory" <<<"$modules")
     [[ -z $file ]] || refuse_unbuilt_tree "${file#"$source"/} is newer than its module"
   done
-  # This configuration may not compile the file, in which case make would not end a refusal.
-  file=$(list_tree_products | find_newer_source "$source")
-  [[ -z $file ]] || notice "warning: $file has changed since the tree was built; the kernel does not have that change"
+  # The current configuration may not compile the file, in which case make would not end a refusal.
+  file=$(grep -m1 . <<<"$edits" || list_tree_products | find_newer_source "$source")
+  [[ -z $file ]] || notice "warning: ${file#"$source"/} has changed since $built_tree was built; the kernel does not have that change"
 }
 
 # Builds o2probe against the tree. That fails if the tree needs another compiler, and only a few cases need the module.

@@ -154,16 +154,22 @@ link_kernel_dir() { # DIR NAME
 # record_request NAME: stores the variables of a build that the user has requested. o2lab repeats the build with them before each run
 # (runner/src/kernel/build_request.h). A kernel from the user's own source or configuration becomes the default of those runs.
 record_request() {
-  local directory=$build_dir/requests source=${KERNEL_SRC:-} series=${SERIES:-} previous=stock
-  if [[ -n ${O2LAB_ON_DEMAND:-} ]]; then return; fi
+  local directory=$build_dir/requests source=${KERNEL_SRC:-} series=${SERIES:-} previous=stock next
+  # A link with a name of its own keeps one particular build, such as the baseline of a comparison.
+  if [[ -n ${O2LAB_ON_DEMAND:-} || $1 != "$flavour" ]]; then return; fi
   if [[ $source_kind != debian ]]; then source=$source_path; elif [[ -n $source_update ]]; then source=$source_base@$source_version; fi
   if [[ $series == - || $series == /dev/* || -p $series ]]; then series=$series_file; elif [[ -n $series && $series != none ]]; then series=$(realpath -s "$series"); fi
   mkdir -p "$directory"
   printf '%s\n' "KERNEL=$flavour" "KERNEL_SRC=$source" "SERIES=$series" "FIXES=${FIXES:-}" >"$directory/.$$"
   mv "$directory/.$$" "$directory/$1"
-  [[ $1 == "$flavour" && $1 != custom-* && ($1 == stock || $1 == custom || $source_kind != debian) ]] || return 0
   if [[ -f $build_dir/default-kernel ]]; then previous=$(<"$build_dir/default-kernel"); fi
-  if [[ $previous == "$1" ]]; then return; fi
-  printf '%s\n' "$1" >"$build_dir/default-kernel"
-  notice "commands without --kernel now use ${1/#stock/patched} instead of ${previous/#stock/patched}"
+  case $source_kind/$1 in
+    */custom-*) next=$previous ;;
+    */stock | */custom | tree/* | tarball/*) next=$1 ;;
+    */"$previous") next=stock ;;
+    *) next=$previous ;;
+  esac
+  if [[ $next == "$previous" ]]; then return; fi
+  printf '%s\n' "$next" >"$build_dir/default-kernel"
+  notice "commands without --kernel now use ${next/#stock/patched} instead of ${previous/#stock/patched}"
 }

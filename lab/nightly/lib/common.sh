@@ -48,7 +48,7 @@ run_child() {
   local began=$EPOCHSECONDS
   code=0
   run_forwarding_signals setpriv --pdeathsig TERM timeout --kill-after=60 "$2" "$1" \
-    env O2LAB_ROOT="$root" "${variables[@]}" "${@:3}" </dev/null || code=$?
+    env O2LAB_ROOT="$root" O2LAB_KEEP_CACHE=yes "${variables[@]}" "${@:3}" </dev/null || code=$?
   echo $((EPOCHSECONDS - began)) >>"$out/seconds"
   if [[ -n $received_signal ]]; then finish $((128 + $(kill -l "$received_signal"))); fi
 }

@@ -164,9 +164,7 @@ void build_for_cases(const RunOptions& run, const std::vector<const RegisteredCa
       update_kernel_of_case(run, spec, KernelRef(kernel), needs_all_modules, stop);
     update_image_of_case(run, spec, stop);
   }
-  // A nightly run prunes by its own --keep.
-  if (extent == BuildExtent::minimal && !keeps_existing_builds())
-    prune_cache_if_due(cache_dir(), run.repository);
+  if (build_variable("O2LAB_KEEP_CACHE").empty()) prune_cache_if_due(cache_dir(), run.repository);
 }
 
 }  // namespace o2lab

@@ -16,6 +16,7 @@
 #include "base/sha256.h"
 #include "base/strings.h"
 #include "base/temporary_dir.h"
+#include "kernel/build_request.h"
 
 namespace o2lab {
 
@@ -81,6 +82,9 @@ std::set<fs::path> linked_cache_paths(const fs::path& cache, const std::vector<f
         out.insert(fs::canonical(link, ignored));
         const auto info = nlohmann::json::parse(read_file_or_empty(link / "build.json"), nullptr, false);
         if (!info.is_object()) continue;
+        // The cache has the only copy of a series that came from a pipe.
+        out.insert(fs::weakly_canonical(read_build_request(checkout, link.filename())["SERIES"], ignored)
+                       .parent_path());
         const nlohmann::json source = info.value("source", nlohmann::json::object());
         const std::string version = source.value("version", "");
         // This is source_key of kernel-config/lib/source.sh.

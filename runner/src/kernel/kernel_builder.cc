@@ -102,6 +102,10 @@ void KernelBuilder::build(const KernelRef& kernel, BuildVariables variables, std
         ErrorKind::input,
         "SERIES={}: a kernel that is given by its path gets no patches: unset SERIES, or give the tree as KERNEL_SRC",
         series);
+  if (const std::string source = build_variable("KERNEL_SRC");
+      kernel.is_from_files() && contains(source, "/"))
+    fmt::print(stderr, "o2lab: warning: KERNEL_SRC={} does not apply to the kernel {}\n", source,
+               kernel.name());
   std::vector<std::string> command{kKernelBuildScript};
   if (variables.contains(kKernelFilesVariable)) {
     command = split_at(variables[kKernelFilesVariable], '\t');
@@ -109,7 +113,7 @@ void KernelBuilder::build(const KernelRef& kernel, BuildVariables variables, std
     variables = {{"O2LAB_PROGRAM", invoked_program_name()}};
   } else if (kernel.has_variant()) {
     command = {"kernel-config/variant.sh", kernel.with_base(variables["KERNEL"]).name(), kernel.name()};
-  } else {
+  } else if (variables.contains(kOnDemandVariable)) {
     variables["KERNEL_LINK"] = kernel.name();
   }
   run_patch_script(repository_, command, variables, stop_, progress);

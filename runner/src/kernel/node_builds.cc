@@ -8,6 +8,8 @@
 #include <cstdlib>
 #include <set>
 
+#include "base/error.h"
+#include "base/installed.h"
 #include "base/strings.h"
 #include "kernel/build_request.h"
 #include "kernel/builds.h"
@@ -39,18 +41,22 @@ bool warn_if_link_is_read_only(const fs::path& link) {
   return true;
 }
 
-/// Returns true, after a warning, if a file from which the kernel was built has been removed since.
-bool warn_if_input_is_gone(const KernelRef& kernel, BuildVariables variables) {
-  for (const char* name : {"KERNEL_SRC", "SERIES", kKernelFilesVariable})
-    for (const std::string& path : split_at(variables[name], '\t')) {
-      if (!path.starts_with('/') || path == build_variable(name) || ::access(path.c_str(), F_OK) == 0)
-        continue;
-      fmt::print(stderr,
-                 "o2lab: warning: the kernel {} is used as it was last built, because {} no longer exists\n",
-                 kernel.name(), path);
-      return true;
-    }
-  return false;
+/// Returns a path in this variable of a request that no longer exists; empty if there is none.
+std::string missing_input_in(BuildVariables variables, const char* name) {
+  for (const std::string& path : split_at(variables[name], '\t'))
+    if (path.starts_with('/') && path != build_variable(name) && ::access(path.c_str(), F_OK) != 0)
+      return path;
+  return "";
+}
+
+void require_requested_sources(const KernelRef& kernel, const BuildVariables& variables) {
+  for (const char* name : {"KERNEL_SRC", "SERIES"})
+    if (const std::string path = missing_input_in(variables, name); !path.empty())
+      fail(
+          ErrorKind::input,
+          "the kernel {} was built from {}, which no longer exists: set {}=yes to use the last build, or return to Debian's source with `{}`",
+          kernel.name(), path, kKeepBuildsVariable,
+          kernel_build_command(kernel.is_flavour() ? kernel.name() : "stock"));
 }
 
 /// A variant has the series of its flavour, unless it names a part and the flavour has none.
@@ -85,7 +91,7 @@ void build_kernel(const fs::path& repository, const std::string& kernel, const S
 void build_image(const fs::path& repository, const std::string& image, const StopFd& stop,
                  std::FILE* progress) {
   run_build_script(repository, {kImageBuildScript, image}, {}, stop, progress);
-  write_build_request(repository, image_request_name(image), {});
+  write_build_request(repository, image_request_name(image), {{"RELEASE", build_variable("RELEASE")}});
 }
 
 void update_kernel(const fs::path& repository, const std::string& kernel, const KernelUpdate& how,
@@ -100,10 +106,17 @@ void update_kernel(const fs::path& repository, const std::string& kernel, const 
   if (exists && is_current && !(is_deferred && how.needs_all_modules)) return;
   BuildVariables variables =
       (how.ignores_environment ? requested_variables : effective_variables)(repository, base);
-  if (variables.empty() || warn_if_link_is_read_only(link) ||
-      (exists && warn_if_input_is_gone(ref, variables)))
+  if (variables.empty() || warn_if_link_is_read_only(link)) return;
+  require_requested_sources(base, variables);
+  if (const std::string path = missing_input_in(variables, kKernelFilesVariable); exists && !path.empty()) {
+    fmt::print(stderr,
+               "o2lab: warning: the kernel {} is used as it was last built, because {} no longer exists\n",
+               kernel, path);
     return;
-  const bool is_minimal = !how.needs_all_modules && (ref.has_variant() ? how.is_auxiliary : is_deferred);
+  }
+  const bool may_be_minimal = ref.has_variant() ? how.is_auxiliary : is_deferred;
+  const bool is_minimal =
+      !how.needs_all_modules && (may_be_minimal || !build_variable("O2LAB_MINIMAL").empty());
   variables["O2LAB_MINIMAL"] = is_minimal ? "yes" : "";
   variables[kOnDemandVariable] = "yes";
   preserve_build_request(repository, base);

@@ -19,11 +19,13 @@ hold_seconds=25
 
 # The lab gets a root of its own, so that the test can take the symbols away from its kernel.
 builds=${O2LAB_ROOT:-$repository}/build
-export O2LAB_ROOT=$tmp/root
+kernel_dir=$builds/kernel/$kernel
+if [[ $kernel == */* || ! -e $kernel_dir ]]; then kernel_dir=$("$O2LAB" build "$kernel") kernel=given; fi
+export O2LAB_ROOT=$tmp/root O2LAB_KEEP_BUILDS=yes
 mkdir -p "$O2LAB_ROOT/build/kernel/$kernel"
 ln -s "$repository"/{cases,images,kernel-config,lab} "$O2LAB_ROOT/"
 ln -s "$builds/image" "$O2LAB_ROOT/build/"
-ln -s "$(realpath "$builds/kernel/$kernel")"/* "$O2LAB_ROOT/build/kernel/$kernel/"
+ln -s "$(realpath "$kernel_dir")"/* "$O2LAB_ROOT/build/kernel/$kernel/"
 
 # start_gdb NODE: starts gdb in the background, with its commands on descriptor 7 and its output in $tmp/gdb.
 start_gdb() {

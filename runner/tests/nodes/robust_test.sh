@@ -7,7 +7,8 @@ set -euo pipefail
 
 # shellcheck source=runner/tests/lib/lib.sh
 source "$(dirname "$0")/../lib/lib.sh"
-export O2LAB_ROOT=$repository
+# Some tests use an empty cache, in which an update would build the kernel and the image again.
+export O2LAB_ROOT=$repository O2LAB_KEEP_BUILDS=yes
 unset GTEST_TOTAL_SHARDS GTEST_SHARD_INDEX
 export GTEST_BRIEF=1
 mounted=()

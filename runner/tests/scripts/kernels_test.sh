@@ -21,7 +21,7 @@ create_checkout() {
   ln -s "$repository"/{lab,Makefile} "$root/"
   ln -s "$O2LAB" "$root/build/o2lab"
   ln -s "$repository"/images/{layer,*.packages} "$root/images/"
-  ln -s "$repository"/kernel-config/{*.sh,lib,binary,custom,stock} "$root/kernel-config/"
+  ln -s "$repository"/kernel-config/{*.sh,lib,mail,binary,custom,stock} "$root/kernel-config/"
   echo CONFIG_OCFS2_FS=m | tee "$root/kernel-config/fragments/debug.config" >"$root/kernel-config/fragments/base.config"
   : >"$root/kernel-config/patches/series"
   install /dev/stdin "$root/images/build.sh" <<'SCRIPT'
@@ -134,7 +134,8 @@ test_directories() {
     check 'without a PVH entry, the current bzImage boots' cmp -s "$image" "$kernel/bzImage"
   done
   sed -i /erofs/d "$modules/modules.builtin"
-  fake_module "$modules/updates/dkms/ocfs2.ko" "$release" '' new_backend
+  fake_module dkms/ocfs2.ko "$release" '' new_backend
+  mkdir "$modules/weak-updates" && ln -s "$PWD/dkms/ocfs2.ko" "$modules/weak-updates/"
   printf '# part %s: x\n# known by %s\n' 01 a_type 02 new_backend 03 later >"$root/kernel-config/patches/series"
   accepted 'no EROFS, and a module from DKMS' plain
   : >"$root/kernel-config/patches/series"
@@ -159,6 +160,15 @@ test_directories() {
   refused 'an image for another architecture' 'not a kernel image for x86-64' cut
   copy_as two && fake_installed_kernel two 6.2.0
   refused 'two kernels' "several kernels, $release and 6.2.0" two
+  copy_as revision && fake_module "$modules/kernel/fs/jbd2.ko" "$release" '' newer
+  refused 'two builds of one module' 'several builds of jbd2.ko' good,revision
+  fake_bzimage "$image" "$release" '' gzip
+  refused 'two builds of one release' 'and another build of it' good,revision
+  cp whole.deb revision/
+  refused 'a package beside an image' 'both packages and a kernel image' revision
+  refused 'modules that would be ignored' 'neither the kernel image nor installed modules' "good,$modules/kernel/fs"
+  tar -cf binary.tar good
+  refused 'an archive of binaries' 'unpack it and give the directory' binary.tar
   refused 'no modules' 'the modules of the kernel .* are missing' good/boot
   refused "another distribution's release" 'give the path of its .deb or .rpm files' 5.15.0-91-generic
 }
@@ -168,7 +178,7 @@ test_scripts_and_topologies() {
   cp whole.deb report/a.deb && cp whole.deb report/b.deb && cp whole.deb report/c.deb
   printf '%s\n' '# Kernel: a.deb (from the report)' '# Kernels: node2=b.deb' 'node1 true' >report/steps.sh
   sed '/^\[node\]/a kernels = ["", "", "c.deb"]' "$repository/lab/three-node.toml" >report/cluster.toml
-  builds 'a script and a topology name files beside them' 'binary-a-.*binary-b-.*binary-c-' report/steps.sh --topology report/cluster.toml --kernel debug
+  builds 'a script and a topology name files beside them' 'warning: .*remove its line.*binary-a-.*binary-b-.*binary-c-' report/steps.sh --topology report/cluster.toml --kernel debug
   check 'the unused kernel of the run is not built' test ! -e "$root/build/kernel/debug"
   rm report/b.deb
   expect 'a script names a missing file' 2 'steps.sh:2: Kernels: b.deb: no such file' run report/steps.sh
@@ -184,14 +194,14 @@ test_built_tree() {
   print_fake_config >objects/.config
   ln -s "$tmp/linux" objects/source
   fake_vmlinux objects/new-vmlinux "$release" pvh
-  printf 'all:\n\tcp new-vmlinux vmlinux && touch fs/ocfs2/ocfs2.ko\n' >objects/Makefile
+  printf 'all:\n\tcp new-vmlinux vmlinux && touch fs/ocfs2/super.o fs/ocfs2/ocfs2.ko\n' >objects/Makefile
   refused 'a tree that is only configured' 'has no vmlinux' objects
   follow_advice
   accepted 'an O= directory' objects
   check 'it keeps its symbols' test -s "$kernel/vmlinux.debug" -a -s "$kernel/modules/fs/ocfs2/ocfs2.ko"
   touch "$tmp/linux/kernel/spare.c"
   builds 'an edit that may be unused is a warning' 'warning: .*spare.c has changed' steps.sh
-  touch "$tmp/linux/fs/ocfs2/super.c"
+  touch "$tmp/linux/fs/ocfs2/super.c" objects/fs/ocfs2/ocfs2_stack_o2cb.ko
   refused 'an edit of OCFS2 is not' 'fs/ocfs2/super.c is newer than its module' objects
   follow_advice
   builds 'the new build is used' 'result' steps.sh
@@ -205,10 +215,12 @@ has_symbol() { grep -qa "$2" "$root/build/kernel/$1/modules.erofs"; }
 
 test_updates() {
   local lab_kernel=$root/build/kernel/lab
+  KERNEL_LINK=before KERNEL_SRC=$tmp/linux accepted 'a baseline' lab
   edit_tree first_edit
   O2LAB_KEEP_BUILDS=yes builds 'O2LAB_KEEP_BUILDS prevents an update' '^$' steps.sh
   builds 'a run without --kernel updates the tree that was built last' 'kernel lab: compile' steps.sh
   check 'the kernel has the edit' has_symbol lab first_edit
+  builds 'the baseline is not updated' '^$' steps.sh --against before
   check 'it still has SERIES=none' has '.series == "none"' "$lab_kernel"
   KERNEL_SRC=6.12 RELEASE=sid builds 'variables apply to a run' '' steps.sh --kernel lab
   check 'that run had them' has '.source.kind == "debian"' "$lab_kernel"
@@ -234,7 +246,20 @@ test_updates() {
   O2LAB_KEEP_BUILDS=yes builds 'it is repaired' '' steps.sh --kernel debug
 }
 
+test_missing_source() {
+  cp -r "$tmp/linux" "$tmp/gone"
+  KERNEL_SRC=$tmp/gone accepted 'another tree' debug
+  rm -r "$tmp/gone"
+  expect 'the default kernel has lost its tree' 2 'gone, which no longer exists' run --build-only steps.sh
+  O2LAB_KEEP_BUILDS=yes builds 'its last build can be used' '^$' steps.sh
+  refused 'but not by default' 'no longer exists' debug
+  follow_advice
+  check 'the default kernel is reset' grep -qx stock "$root/build/default-kernel"
+}
+
 test_cache() {
+  printf '%s\n' '--- a/kernel/spare.c' '+++ b/kernel/spare.c' '@@ -1 +1 @@' '-int spare;' '+int used;' |
+    KERNEL_SRC=$tmp/linux SERIES=- "$root/kernel-config/build.sh" >/dev/null
   mkdir -p "$cache"/{checkpoints/host/{old,held},try/old,cases/old,cases/new,mine}
   exec 5>"$cache/checkpoints/host/held.lock"
   flock -s 5
@@ -245,7 +270,7 @@ test_cache() {
   expect 'old entries are removed' 0 'removed [1-9]' cache --prune
   check 'locked, recent and unknown entries stay' test "$(cd "$cache" && echo {checkpoints/host,try,cases,layer,kernel/packages}/*/ min*)" = \
     'checkpoints/host/held/ try/*/ cases/new/ layer/*/ kernel/packages/*/ mine'
-  builds 'the current kernel stays' '^$' steps.sh
+  builds 'the current kernel stays, with its patch from a pipe' '^$' steps.sh
   edit_tree third_edit
   builds 'so do its objects' 'compile .* 1 steps' steps.sh
   builds 'a pruned package is unpacked again' 'unpack' steps.sh --kernel whole.deb
@@ -257,5 +282,6 @@ test_directories
 test_scripts_and_topologies
 test_built_tree
 test_updates
+test_missing_source
 test_cache
 summary

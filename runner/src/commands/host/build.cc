@@ -7,6 +7,7 @@
 #include "base/strings.h"
 #include "cli/command.h"
 #include "cli/prepare_run.h"
+#include "kernel/build_request.h"
 #include "kernel/kernel_argument.h"
 #include "kernel/kernel_ref.h"
 #include "kernel/node_builds.h"
@@ -19,6 +20,12 @@ struct BuildOptions {
   std::vector<std::string> names;
   RunOptions run = default_run_options();
 };
+
+/// kernel-config/build.sh takes another name for the link from the environment.
+KernelRef link_of_build(const KernelRef& kernel) {
+  const std::string link = build_variable("KERNEL_LINK");
+  return link.empty() || kernel.has_variant() || kernel.is_from_files() ? kernel : KernelRef(link);
+}
 
 }  // namespace
 
@@ -37,7 +44,8 @@ static int run_build(const BuildOptions& options, const StopFd& stop) {
       build_for_run(options.run, stop);
     else
       (image ? build_image : build_kernel)(repository, one, stop, stderr);
-    const fs::path link = image ? repository / "build/image" / one : KernelRef(one).dir(repository);
+    const fs::path link =
+        image ? repository / "build/image" / one : link_of_build(KernelRef(one)).dir(repository);
     fmt::print("{}\n", fs::canonical(link).native());
   }
   return 0;

@@ -11,6 +11,8 @@
 #include "cli/suite.h"
 #include "commands/run/budget.h"
 #include "commands/run/run.h"
+#include "reproducer/reproducer_file.h"
+#include "script/script_case.h"
 
 namespace o2lab {
 
@@ -86,6 +88,16 @@ bool matches_only_nightly_cases(CaseChoice choice) {
   return !cases_selected_by(choice).empty();
 }
 
+void warn_of_scripts_with_own_kernel(const RunArguments& options) {
+  for (const RegisteredCase* one : cases_selected_by(options))
+    if (is_case_file(one->spec.file) &&
+        effective_flavour(one->spec, options.run.flavour) != options.run.flavour)
+      fmt::print(
+          stderr,
+          "o2lab: warning: {} runs on {}: remove its line `Kernel:` to run it on the kernel of --kernel\n",
+          one->spec.file, one->spec.flavour);
+}
+
 }  // namespace
 
 /// Selects the cases and derives the options that the user did not give.
@@ -101,6 +113,8 @@ static void select_cases_and_apply_defaults(RunArguments& options, Args& args) {
     options.selection = "all";
     fmt::print(stderr, "o2lab: the patterns match only nightly cases, so those are selected\n");
   }
+  if (selects_cases && options.against.empty() && args.declared_option("--kernel").was_given())
+    warn_of_scripts_with_own_kernel(options);
   if (!options.plan.empty()) {
     options.line = args.command_line();
     apply_nightly_plan(options);
