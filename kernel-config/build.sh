@@ -118,7 +118,7 @@ build_cache_key() {
   {
     printf '%s\n' "$flavour" "$source_id" "$compiler" "$module_flags"
     if ((${#patches[@]})); then (cd / && sha256sum "${patches[@]}" | cut -c1-64); fi
-    # Without patches, build.json lists the fixes that the source lacks.
+    # Without patches, build.json lists the fixes that the source contains.
     if ((${#patches[@]} == 0)) && [[ -d $here/fixes ]]; then find "$here/fixes/" -type f -print0 | LC_ALL=C sort -z | xargs -0 cat; fi
     list_fully_applied_parts
     cat "${fragments[@]}" "$here/build.sh" "$here"/lib/*.sh

@@ -9,6 +9,9 @@ here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 unset SERIES FIXES
+# Only the real program parses bug.toml.
+REAL_O2LAB=$(realpath -m "${O2LAB:-$here/../build/o2lab}")
+export REAL_O2LAB
 
 # shellcheck source=testdata/fake_tree.sh
 . "$here/testdata/fake_tree.sh"

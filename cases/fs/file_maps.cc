@@ -108,7 +108,8 @@ class MapChecker {
     for (int query = step; query < step + kQueries; ++query) {
       if (query % kQueries < 2) check_seek(reader, query % kQueries == 0);
       if (query % kQueries == 2) check_fiemap(reader, 0, kClusters * kCluster);
-      if (query % kQueries == 3) send_file(reader, step);
+      if (query % kQueries == 3 && (query > step || !volume_.avoids("sendfile-ends-early")))
+        send_file(reader, step);
     }
     if (!file_.is_inline) {
       const size_t offset = below(kClusters * kCluster / 2);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Cases that run random programs of the fuzzer and compare the results with its model (lab/docs/fuzzing.md).
+#include "bugs/kernel_bugs.h"
 #include "campaign/fuzz_case.h"
+#include "fuzz/replay.h"
 
 namespace o2lab {
 namespace fuzz_cases {
@@ -8,7 +10,7 @@ namespace fuzz_cases {
 /// The model lets a file system refuse these calls, so it would not notice if they never worked. Whether they
 /// work in a random program depends on where earlier programs have left free space.
 void expect_optional_calls_to_work(Lab& lab) {
-  const FuzzProgram program = parse_fuzz_program(R"(volume ocfs2
+  FuzzProgram program = parse_fuzz_program(R"(volume ocfs2
 node1 write a offset=0 length=16384 byte=1 count=2 stride=32768
 node1 fsync a
 node1 defragment a offset=0 length=49152 threshold=4194304
@@ -20,10 +22,12 @@ node1 dedupe s/d source=a offset=0 length=4096 from=0
 node1 clone-range s/d source=a offset=8192 length=4096 from=4096
 node1 copy-range s/d source=a offset=16384 length=4096 from=8192
 )");
+  if (avoid_known_bug(lab, "move-into-first-group"))
+    std::erase_if(program.operations, [](const FuzzOperation& one) { return one.kind == Op::move_extents; });
   LabFuzzTarget target(lab);
   FuzzRunner runner(target);
   for (const FuzzFinding& finding : runner.run_on_new_volume(program, true))
-    lab.fail_with_data_corruption(finding.text());
+    if (!excuse_known_wrong_time(lab, program, finding)) lab.fail_with_data_corruption(finding.text());
   const std::map<std::string, int64_t> successes = runner.take_successes();
   for (const FuzzOperation& one : program.operations)
     EXPECT_TRUE(successes.contains(info_of(one.kind).name)) << text_of(one) << " has failed:\n"

@@ -49,7 +49,9 @@ void add_for_file(ProgramVolume& volume, int node, const char* file, const std::
 
 void move_data(ProgramVolume& volume) {
   int node = 1;
-  for (const std::string& change : kDataChanges) {
+  for (std::string change : kDataChanges) {
+    if (change.starts_with("punch") && volume.avoids("punch-in-inline-file-fails"))
+      change.replace(0, change.find('\n'), "punch @ offset=50 length=500");
     // One node has cached each file in its old layout when the other changes that.
     const auto for_each_file = [&](int by, const std::string& lines) {
       for (const char* file : kFuzzFileNames) add_for_file(volume, by, file, lines);
@@ -143,6 +145,7 @@ LAB_CASE(
   grow_directories_and_label_symlinks(lab);
   reached.expect_all();
   compacted.expect_all();
+  volume.excuse_fsck_codes_of("attribute-total");
   volume.check_and_remove_all();
 }
 

@@ -9,9 +9,12 @@
 #include "base/pattern.h"
 #include "base/process.h"
 #include "base/strings.h"
+#include "bugs/kernel_bugs.h"
 #include "fuzz/lab_target.h"
 #include "fuzz/model.h"
+#include "fuzz/replay.h"
 #include "judge/audit.h"
+#include "judge/bug_effects.h"
 
 namespace o2lab {
 
@@ -27,6 +30,18 @@ class ProgramVolume {
 
   static std::string path() { return o2cb_script::mount_point(kFuzzDisk); }
   const fs::path& disk() const { return lab_.cluster().disk(kFuzzDisk).path(); }
+
+  bool avoids(const std::string& bug) { return avoid_known_bug(lab_, bug); }
+
+  /// Excuses the fsck codes in the symptom of this bug, if the kernel may have the bug.
+  void excuse_fsck_codes_of(const std::string& id) {
+    for (const Bug& bug : possible_bugs_of(lab_)) {
+      if (bug.id != id) continue;
+      for (const std::string& code : bug.symptom.fsck_codes)
+        target_.excuse_fsck_code(code,
+                                 [this, id] { lab_.record().note_known_bug(id, bug_effect::kExcused); });
+    }
+  }
 
   /// Appends one or more lines to the next program.
   template <class... Args>
@@ -45,10 +60,14 @@ class ProgramVolume {
   /// Runs the program in a new directory. The engine adds a check of each file on two nodes.
   void run(const std::string& step) {
     lab_.step(step);
-    const std::vector<FuzzCall> calls = expand_program(std::exchange(operations_, {}), volume_, ++programs_);
+    const FuzzProgram program{volume_, std::exchange(operations_, {})};
+    const std::vector<FuzzCall> calls = expand_program(program.operations, volume_, ++programs_);
     std::vector<FuzzCallResult> results;
     report(target_.run(calls, results));
-    report(judge_trace(calls, results, volume_, false));
+    std::vector<FuzzFinding> findings = judge_trace(calls, results, volume_, false);
+    std::erase_if(findings,
+                  [&](const FuzzFinding& one) { return excuse_known_wrong_time(lab_, program, one); });
+    report(findings);
     for (size_t i = 0; i < results.size(); ++i) {
       const FuzzOperation& call = calls[i].operation;
       const int error = results[i].error;

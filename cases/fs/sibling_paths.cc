@@ -12,6 +12,7 @@ namespace sibling_path_cases {
 
 /// Each change needs a power cut of its own, because a sync commits all earlier changes too.
 void add_power_cut_after(ProgramVolume& volume, const std::string& change, const std::string& sync = "") {
+  if (contains(change, " sync=") && volume.avoids("dsync-write-lost")) return;
   volume.add("node1 {}\n{}power-cut lose-percent=100", change, sync);
 }
 
@@ -28,8 +29,11 @@ void sync_each_change(ProgramVolume& volume, bool data_only) {
         "direct-write a offset=49152 length=4096 byte=9", "direct-append a length=4096 byte=10",
         "punch a offset=4096 length=4096", "truncate a size=20500",
         "reflink b source=a\nnode1 syncfs\nnode1 mmap-write a length=100 byte=11",
-        "clone-range a source=b length=4096"})
-    add_power_cut_after(volume, change, sync);
+        "clone-range a source=b length=4096"}) {
+    const bool changes_only_extents = contains(change, "direct-write") || contains(change, "reflink");
+    const bool needs_syncfs = changes_only_extents && volume.avoids("fdatasync-loses-direct-write");
+    add_power_cut_after(volume, change, needs_syncfs ? "node1 syncfs\n" : sync);
+  }
   add_power_cut_after(volume, fmt::format("append a length=5000 byte=12 sync={}", data_only ? 1 : 2));
   if (!data_only)
     for (const char* change : {"chmod a mode=0600", "acl a permissions=6", "set-xattr a length=10 byte=1"})
@@ -42,6 +46,7 @@ void sync_without_commit(ProgramVolume& volume) {
   volume.add("node1 write a length=8192 byte=1\nnode1 write b length=1 byte=1\nnode1 syncfs");
   int byte = 1;
   for (const char* sync : {"node1 fsync a\n", "node1 fsync a data-only=1\n", "node1 syncfs\n"}) {
+    if (contains(sync, "syncfs") && volume.avoids("syncfs-skips-cache-flush")) continue;
     // The fsync of b commits the new times of a.
     add_power_cut_after(volume,
                         fmt::format("write a length=100 byte={}\nnode1 set-mtime a seconds=1\n"
@@ -87,6 +92,8 @@ void hand_over_in_each_way(ProgramVolume& volume) {
       // write always goes into a hole.
       volume.add("node{0} punch a offset=16384 length=8192\nnode{0} read a length=65536", taker);
       volume.add("node{} {} byte={}", giver, change, 2 + row);
+      if (contains(change, "append") && contains(access, "mmap") && volume.avoids("mapping-ends-early"))
+        volume.add("node{} stat a by-descriptor=1", taker);
       volume.add("node{0} {1}\nnode{0} read a length=65536", taker, access);
     }
     // With coherency=buffered, a direct write need not change the mtime.

@@ -99,6 +99,7 @@ LAB_CASE(
   scenario.expect_all_free();
   restart_and_mount(lab, 2);
   scenario.kill_with_log_on_disk();
+  lab.step("after the second death");
   scenario.expect_all_free();
 }
 

@@ -93,7 +93,7 @@ if ((${#selected[@]} == 0)); then
   notice 'no fix is new or changed'
   exit 0
 fi
-[[ $action == no-run || $action == plan || -x $o2lab ]] || die 3 "$o2lab is not built: run make check-fixes"
+[[ -x $o2lab ]] || die 3 "$o2lab is not built: run make check-fixes"
 
 store=$(realpath -m "${RESULTS:-$root/results}/check-fixes")
 { mkdir -p "$store" 2>/dev/null && [[ -w $store ]]; } || die 3 "$store: the directory is not writable: set RESULTS to another directory"

@@ -2,18 +2,19 @@
 # shellcheck shell=bash
 # Describes the fixes and their bugs as one JSON object, the model. judge.jq decides from the model and the stored trials.
 
-hash_of_files() { # PATH...: hashes the names and contents of these files and directories of the repository
+hash_of_files() { # PATH...: hashes the names and contents of these files and directories of the repository, except bug.toml
   local path
   for path; do
-    if [[ -e $root/$path ]]; then (cd "$root" && find "$path" -type f -print0 | LC_ALL=C sort -z | xargs -0 -r sha256sum); fi
+    if [[ -e $root/$path ]]; then (cd "$root" && find "$path" -type f ! -name bug.toml -print0 | LC_ALL=C sort -z | xargs -0 -r sha256sum); fi
   done | short_sha256
 }
 
-# hash_of_bug: hashes the folder of a bug, and the file that defines its case, which may be outside the folder.
-hash_of_bug() { # ID CASE
+# hash_of_bug: hashes the folder of a bug, and the file that defines its case, which may be outside the folder. Of bug.toml, only
+# the keys in RECORD count, so that a change of the others repeats no run.
+hash_of_bug() { # ID CASE RECORD
   local files
   mapfile -t files < <(cd "$root" && grep -rlE --include='*.cc' "\(${2/./, }[,)]" cases | LC_ALL=C sort)
-  hash_of_files "cases/bugs/$1" "${files[@]}"
+  { echo "$3" && hash_of_files "cases/bugs/$1" "${files[@]}"; } | short_sha256
 }
 
 # print_fix_checksums: prints "VERSION NUMBER SHA256" for each fix that applies to each version. build.json has the same checksums.
@@ -41,22 +42,18 @@ print_fixes_json() {
 
 # print_bugs_json: prints the bugs whose bad kernel omits a fix.
 print_bugs_json() {
-  local files=("$root"/cases/bugs/*/bug.toml) bug
-  awk -f "$here/check-fixes/bug_values.awk" /dev/null "${files[@]}" | jq -Rnc '
-    def quoted: [(. // "") | scan("\"(?:[^\"\\\\]|\\\\.)*\"|\u0027[^\u0027]*\u0027")
-      | if startswith("\"") then (fromjson? // .[1:-1]) else .[1:-1] end];
-    [inputs | split("\t")] | group_by(.[0])[]
-    | .[0][0] as $id | map({key: .[1], value: .[2]}) | from_entries | select(.["bad.without"] | quoted != [])
-    | {$id, title: (.title | quoted[0]), case: (.case | quoted[0]), without: (.["bad.without"] | quoted),
-       flavour: (.kernels | quoted | map(select(startswith("debian") | not)) | if any(. == "stock") then "stock" else .[0] end),
-       has_own_patches: ((.["bad.patches"] | quoted) + (.["bad.series_end"] | quoted) != []),
-       other_differences: [(("patches", "series_end", "linux") as $key | select((.["bad.\($key)"] | quoted) != (.["good.\($key)"] | quoted)) | $key),
-         (select(.["good.without"] | quoted != []) | "the fixes that [good] omits")],
-       seconds: (.["expect.one_run"] // "" | ([scan("[0-9]+") | tonumber][0] // 0) * if test("min") then 60 else 1 end),
-       rate: ([.["expect.rate"] // "" | scan("[0-9][-0-9.e]*") | tonumber | select(. > 0)][0] // 1)}' |
-    while IFS= read -r bug; do
-      [[ $bug =~ ^\{\"id\":\"([^\"]*).*,\"case\":\"([^\"]*) ]]
-      echo "${bug%\}},\"files_hash\":\"$(hash_of_bug "${BASH_REMATCH[@]:1}")\"}"
+  local id name record bug
+  O2LAB_ROOT=$root "$o2lab" repro --json | jq -rc '.[] | select(.bad.without != [])
+    | (.good // {patches: [], series_end: "", linux: "", without: []}) as $good
+    | .id, .case, {title, case, kernels, linux, symptom, bad, good, expect},
+      {id, title, case, without: .bad.without,
+       flavour: (.kernels | map(select(startswith("debian") | not)) | if any(. == "stock") then "stock" else .[0] end),
+       has_own_patches: (.bad.patches != [] or .bad.series_end != ""),
+       other_differences: [(("patches", "series_end", "linux") as $key | select(.bad[$key] != $good[$key]) | $key),
+         (select($good.without != []) | "the fixes that [good] omits")],
+       seconds: .expect.one_run_s, rate: .expect.rate}' |
+    while read -r id && read -r name && read -r record && read -r bug; do
+      echo "${bug%\}},\"files_hash\":\"$(hash_of_bug "$id" "$name" "$record")\"}"
     done
 }
 

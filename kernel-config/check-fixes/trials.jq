@@ -24,12 +24,11 @@ def trial($bug; $side; $build; $result):
   {bug: $bug.id, key: $bug.key, version, $side}
   + first((kernel_error($bug; $side; $build) | {outcome: "none", detail: .}), $result);
 
-# The runner matches the symptom: on an unpatched kernel it names the bug as the reason of an expected failure.
+# The runner matches the symptom: on an unpatched kernel it lists the bug as excused.
 def case_outcome($bug; $side):
   (.messages[0].text // "" | first_line) as $message
-  | if .verdict == "fail" and $side == "unpatched"
-      and .expected_failure.reason == "\($bug.title) (cases/bugs/\($bug.id)/bug.toml)" then {outcome: "symptom"}
-    elif any(.messages[]?; .text | contains("passed, though expected to fail"))
+  | if .verdict == "fail" and $side == "unpatched" and .known_bugs[$bug.id] == "excused" then {outcome: "symptom"}
+    elif .expected_failure.came_round
       then {outcome: "none", detail: "remove the entry of this case from cases/expected.toml"}
     elif .verdict == "fail" then {outcome: "failed", detail: $message}
     elif .verdict != "pass" then {outcome: "none", detail: "\(.verdict): \($message)"}

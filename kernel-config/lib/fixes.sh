@@ -121,18 +121,32 @@ fixes_apply_usable() { # STAGE RESERVED_PATHS
   done
 }
 
-# list_missing_fixes: for an unpatched kernel, prints the numbers of the patches in fixes/ that apply to its source. The kernel
-# still has the bugs that these patches fix.
-list_missing_fixes() (
-  if ((${#patches[@]})); then return; fi
-  series_file=$here/patches/series FIXES=all fixes_load
-  copy_files_to_staging_dir "$work/missing-fixes" "${fixes[@]}"
-  rejected=$'\n'$(fixes_apply_usable "$work/missing-fixes" '')
-  rm -rf "$work/missing-fixes"
-  for fix in "${fixes[@]}"; do
-    if [[ $rejected != *$'\n'$(fix_number "$fix")$'\t'* ]]; then printf '%s\n' "$(fix_number "$fix")"; fi
+# list_present_fixes: prints the numbers of the patches in fixes/ that the source already contains. Runs do not allow for their bugs.
+# The lab's patches are reverted from the last to the first, because each may have changed the lines of an earlier one.
+list_present_fixes() (
+  if [[ $source_version == "$recorded_version" ]]; then return; fi
+  membership=() stage=$work/present-fixes
+  patches='' series_file=$here/patches/series FIXES=all fixes_load
+  if ((${#fixes[@]} == 0)); then return; fi
+  while read -r name _; do
+    if find_patch_variant "$here/patches/$name" && [[ -n $found ]]; then membership=("$found" "${membership[@]}"); fi
+  done < <(grep '^[^#]' "$here/patches/series")
+  copy_files_to_staging_dir "$stage" "${fixes[@]}" "${membership[@]}"
+  for patch in "${membership[@]}"; do
+    if patch_applies "$patch" "$stage" -R; then revert_patch "$patch" "$stage"; fi
   done
+  for ((i = ${#fixes[@]} - 1; i >= 0; i--)); do
+    # With less context, the revert of a small fix can apply at a wrong place. The fix itself then applies too.
+    if patch_applies "${fixes[i]}" "$stage" -R ||
+      { patch_applies "${fixes[i]}" "$stage" -R -F2 && ! patch_applies "${fixes[i]}" "$stage" -F2; }; then
+      revert_patch "${fixes[i]}" "$stage"
+      printf '%s\n' "$(fix_number "${fixes[i]}")"
+    fi
+  done
+  rm -rf "$stage"
 )
+
+revert_patch() { patch -R -p1 -F2 -f -s --no-backup-if-mismatch -d "$2" -i "$1" </dev/null >/dev/null; } # PATCH DIR
 
 patch_applies() { patch --dry-run -p1 -F0 -f -s -d "$2" -i "$1" "${@:3}" </dev/null >/dev/null 2>&1; } # PATCH DIR [OPTION]
 

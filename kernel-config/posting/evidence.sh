@@ -47,7 +47,8 @@ print_fix_test_results() { # PATCH BUG|(REASON)
 # that include PATCH.
 summarise_run_results() { # PATCH BUG
   local name
-  name=$(sed -n 's/^case *= *"\(.*\)".*/\1/p' "${here%/*}/cases/bugs/$2/bug.toml" 2>/dev/null) || return 0
+  [[ -s $work/plain-runs && -d ${here%/*}/cases/bugs/$2 ]] || return 0
+  name=$(O2LAB_ROOT=${here%/*} "${O2LAB:-${here%/*}/build/o2lab}" repro --json "$2" | jq -r '.[0].case')
   jq -rs --arg bug "$2" --arg name "$name" --argjson sums "$(patch_checksums "$1")" '
     map(select(.case == $name)) | group_by(.release)[]
     | map(select(.sums == [])) as $before

@@ -14,7 +14,8 @@ new_checked_repo() { # NAME
 
 add_bug() { # NUMBER [RATE [LINE_OF_BOTH_KERNELS]]
   mkdir -p "$repo/cases/bugs/b$1"
-  printf '%s\n' "title = \"\\\"b$1\\\" # 1\"" "case = 'Bug.b$1' # a comment" 'kernels = ["lab", "stock"]' '[bad]' 'without = [' "  \"$1\"," ']' \
+  printf '%s\n' "title = \"\\\"b$1\\\" # 1\"" "case = 'Bug.b$1' # a comment" 'kernels = ["lab", "stock"]' \
+    'source = []' 'symptom.verdict = "why"' '[bad]' 'without = [' "  \"$1\"," ']' \
     "${3:-}" '[good]' "${3:-}" '[expect]' 'one_run = "2 min"' "rate = ${2:-1.0}" >"$repo/cases/bugs/b$1/bug.toml"
 }
 
@@ -190,15 +191,13 @@ test_check_fixes_rejects_bugs_that_prove_nothing() {
   sed -i 's/^  "03",/& "04"/' "$repo/cases/bugs/b03/bug.toml"
   sed -i '/^.good/a patches = ["real-fix.patch"]' "$repo/cases/bugs/b05/bug.toml"
   sed -i '/^.bad/a series_end = "fixes"' "$repo/cases/bugs/b06/bug.toml"
-  sed -i 's/^kernels.*/kernels = ["debian"]/' "$repo/cases/bugs/b07/bug.toml"
   sed -i 's/^kernels.*/kernels = ["debug"]/' "$repo/cases/bugs/b08/bug.toml"
   add_bug 09 1.0 'series_end = "fixes"'
-  check_fixes --quick 01 03 05 06 07 08
+  check_fixes --quick 01 03 05 06 08
   expect_output '01 cannot pass: b01 keeps fixes that need an omitted fix: add "02" to without'
   expect_output '03: b03 omits the unrelated fixes 03 04: add needs='
   expect_output '05: b05 has a [bad] and a [good] kernel that also differ in patches'
   expect_output '06: b06 has a [bad] and a [good] kernel that also differ in series_end'
-  expect_output '07: b07 runs only on the unpatched kernel'
   expect_output '08: b08 needs the flavour debug, which means compiling a whole kernel'
   expect_calls 'run stock 6.12 x1 Cost.*'
   expect_recorded ''

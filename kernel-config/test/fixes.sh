@@ -111,22 +111,16 @@ test_a_newer_package_has_a_fix() {
   expect_output 'the recorded version 6.1.1-1 cannot be fetched'
 }
 
-test_unpatched_build_records_the_fixes_that_its_source_lacks() {
-  new_repo missing_fixes
+test_build_records_the_fixes_that_its_source_contains() {
+  new_repo present_fixes
   two_fixes
-  add_fix 03-c.patch 30 since=6.12
-  missing() { jq -c .missing_fixes "$repo/build/kernel/lab/build.json"; }
+  present() { jq -c .present_fixes "$repo/build/kernel/lab/build.json"; }
+  patch -s -p1 -d "$tree" -i "$repo/kernel-config/fixes/02-b.patch"
+  run KERNEL_SRC="$tree"
+  expect_same 'the fixes in the source of a patched build' "$(present)" '["02"]'
+  sed -i -E 's/line (3|10)$/& edited/' "$tree/fs/ocfs2/super.c"
   run KERNEL_SRC="$tree" SERIES=none
-  expect_same 'missing fixes' "$(missing)" '["01","02"]'
-  add_fix 04-d.patch 36
-  run KERNEL_SRC="$tree" SERIES=none
-  expect_same 'missing fixes after one was added' "$(missing)" '["01","02","04"]'
-  patch -s -p1 -d "$tree" -i "$repo/kernel-config/fixes/01-a.patch"
-  run KERNEL_SRC="$tree" SERIES=none
-  expect_same 'missing fixes of a tree with the first' "$(missing)" '["02","04"]'
-  sed -i 's/line 12$/line 12 fixed in another way/' "$tree/fs/ocfs2/super.c"
-  run KERNEL_SRC="$tree" SERIES=none
-  expect_same 'missing fixes of a tree with a fix of its own' "$(missing)" '["04"]'
+  expect_same 'the fixes after their context has changed' "$(present)" '["02"]'
 }
 
 test_build_records_the_origin_of_each_patch() {

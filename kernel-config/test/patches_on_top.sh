@@ -4,12 +4,8 @@
 
 # Prints "FOLDER|KERNEL|LINUX|SERIES_END|WITHOUT|PATCHES" for the bad and the good kernel of each bug in a checkout.
 list_bug_kernels() { # CHECKOUT
-  awk -f "$here/check-fixes/bug_values.awk" "$1"/cases/bugs/*/bug.toml | tr -d '[]",' | awk -F'\t' -v OFS='|' -v top="$1/cases/bugs/" '
-    function row(id, k) {
-      print top id, k, v[id, k ".linux"] ? v[id, k ".linux"] : v[id, ".linux"] v[id, "linux"], v[id, k ".series_end"], v[id, k ".without"], v[id, k ".patches"]
-    }
-    { gsub(/^ +| +$/, "", $3); v[$1, $2] = $3; ids[$1] }
-    END { for (id in ids) { row(id, "bad"); row(id, "good") } }'
+  O2LAB_ROOT=$1 "$REAL_O2LAB" repro --json | jq -r '.[] | . as $bug | ("bad", "good") as $kernel | .[$kernel] | objects
+    | [$bug.dir, $kernel, if .linux == "" then $bug.linux else .linux end, .series_end, (.without, .patches | join(" "))] | join("|")'
 }
 
 list_kernels_of_all_bugs() {

@@ -21,7 +21,7 @@ new_posting_repo() { # NAME
 
 post() { # FROM
   code=0
-  out=$(env -u RESULTS XDG_CACHE_HOME="$repo/cache" KERNEL_SRC="$tree" FROM="$1" "$repo/kernel-config/posting/write.sh" 2>&1 </dev/null) || code=$?
+  out=$(env -u RESULTS O2LAB="$REAL_O2LAB" XDG_CACHE_HOME="$repo/cache" KERNEL_SRC="$tree" FROM="$1" "$repo/kernel-config/posting/write.sh" 2>&1 </dev/null) || code=$?
 }
 
 stored_repro() { # RUN CHECKSUM
@@ -140,7 +140,8 @@ test_posting_quotes_plain_runs() {
   local sum
   sum=$(sha256sum <"$repo/kernel-config/fixes/01-a.patch")
   mkdir -p "$repo/cases/bugs/a-bug"
-  echo 'case = "Bug.A"' >"$repo/cases/bugs/a-bug/bug.toml"
+  printf '%s\n' 'title = "t"' 'source = []' "case = 'Bug.A'" 'kernels = ["stock"]' 'symptom.verdict = "v"' 'bad = {}' \
+    'expect = { rate = 1, one_run = "1 s" }' >"$repo/cases/bugs/a-bug/bug.toml"
   stored_run 1 stock@none '[]' fail 'title (cases/bugs/a-bug/bug.toml)'
   stored_run 2 stock@none '[]' fail ''
   stored_run 3 stock@none '[]' pass ''

@@ -4,6 +4,7 @@
 # and not with it, and the costs hold, unless the file `outcomes` has a line "BUG|costs SIDE VERSION OUTCOME", which may contain
 # wildcards. Each call is logged in the file `calls`. The exit code is always 0.
 set -euo pipefail
+if [[ $* == 'repro --json' ]]; then exec "$REAL_O2LAB" "$@"; fi
 repo=${BASH_SOURCE[0]%/build/*}
 command=$1 names=() repeat=1 against='' both=no kernel='' results='' bundles=''
 shift
@@ -43,11 +44,11 @@ run_cases() {
     bug=${name#Bug.} flavour=$kernel fields='"verdict": "pass"'
     set_outcome "$bug" "$side" "$default"
     case $outcome in
-      symptom) fields="\"verdict\": \"fail\", \"expected_failure\": {\"reason\": \"\\\"$bug\\\" # 1 (cases/bugs/$bug/bug.toml)\"}" ;;
-      failed) fields='"verdict": "fail", "expected_failure": {"reason": "another (cases/bugs/another/bug.toml)"}' ;;
+      symptom) fields="\"verdict\": \"fail\", \"known_bugs\": {\"$bug\": \"excused\"}" ;;
+      failed) fields='"verdict": "fail", "known_bugs": {"another": "excused"}' ;;
       skip | error) fields="\"verdict\": \"$outcome\"" ;;
       retried) fields+=', "retried_findings": [{"kind": "check"}]' ;;
-      still-expected) fields='"verdict": "fail", "messages": [{"text": "expected.toml:3: passed, though expected to fail: remove the entry"}]' ;;
+      still-expected) fields='"verdict": "fail", "expected_failure": {"came_round": true}' ;;
       elsewhere) flavour=debug ;;
       absent) continue ;;
       hang)

@@ -5,6 +5,8 @@
 set_run_options() {
   run_options=(--kernel "$kernel" --jobs "$jobs" "${options[@]}" "${run_arguments[@]}")
   [[ " ${run_options[*]}" == *' --selection'* ]] || run_options+=(--selection all)
+  # The night names each case only to schedule it.
+  [[ " ${run_options[*]}" =~ \ --(known-bugs|expected) ]] || run_options+=(--known-bugs excuse)
 }
 
 list_cases() {

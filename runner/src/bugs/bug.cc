@@ -11,6 +11,7 @@
 #include "base/pattern.h"
 #include "base/toml_reader.h"
 #include "base/user_text.h"
+#include "bugs/bug_tables.h"
 #include "caseapi/case_spec.h"
 #include "kernel/kernel_ref.h"
 #include "storage/storage.h"
@@ -20,11 +21,13 @@ namespace o2lab {
 namespace {
 
 std::vector<TomlSection> bug_toml_sections() {
-  return {{"", {"title", "source", "case", "other_cases", "kernels", "linux"}},
+  return {{"", {"title", "source", "case", "other_cases", "kernels", "linux", "also", "fuzz"}},
           {"symptom", {"console", "verdict", "fsck"}},
           {"bad", {"series_end", "without", "patches", "linux"}},
           {"good", {"series_end", "without", "patches", "linux"}},
-          {"expect", {"rate", "one_run"}}};
+          {"expect", {"rate", "one_run"}},
+          {"affects", {"unfixed", "fixed_by", "since", "before", "config", "package"}},
+          {"status", {"seen_on", "not_seen_on", "fix"}}};
 }
 
 std::string read_nonempty_string(const TomlReader& reader, const char* path) {
@@ -55,17 +58,7 @@ BugKernel read_bug_kernel(const TomlReader& reader, const std::string& table, co
                          number);
   std::vector<std::string> names;
   reader.read_string_list(patches.c_str(), names);
-  for (const std::string& name : names) {
-    const fs::path file = dir / name;
-    if (!fs::is_regular_file(file)) reader.fail_at_key(patches.c_str(), "{}: no such file", file.native());
-    // The kernel build script takes the patch paths as one space-separated list, so a path must not contain a
-    // space.
-    if (file.native().find(' ') != std::string::npos)
-      reader.fail_at_key(patches.c_str(),
-                         "{}: the path of a patch must not contain a space: rename the file or its directory",
-                         file.native());
-    out.patches.push_back(fs::absolute(file));
-  }
+  for (const std::string& name : names) out.patches.push_back(dir / name);
   return out;
 }
 
@@ -79,6 +72,42 @@ void omit_good_kernel_fixes_from_bad_kernel(Bug& bug) {
         std::count(bug.bad_kernel.patches.begin(), bug.bad_kernel.patches.end(), patch) == 0)
       bug.bad_kernel.omitted_fix_numbers.push_back(name.substr(0, name.find('-')));
   }
+}
+
+void check_bug_patches(const TomlReader& in, const char* key, const BugKernel& kernel) {
+  for (const fs::path& file : kernel.patches) {
+    if (!fs::is_regular_file(file)) in.fail_at_key(key, "{}: no such file", file.native());
+    // The kernel build script takes the patch paths as one space-separated list.
+    if (file.native().find(' ') != std::string::npos)
+      in.fail_at_key(key,
+                     "{}: the path of a patch must not contain a space: rename the file or its directory",
+                     file.native());
+  }
+}
+
+void check_case_patterns(const TomlReader& in, const char* key, const std::vector<std::string>& patterns) {
+  for (const std::string& pattern : patterns)
+    if (std::ranges::none_of(all_cases(), [&](const RegisteredCase& one) {
+          return wildcard_matches(pattern, one.full_name());
+        }))
+      in.fail_at_key(key, "{}: no case matches this pattern: `{} list` shows all cases", pattern,
+                     invoked_program_name());
+}
+
+void check_bug_references(const TomlReader& in, const Bug& bug) {
+  check_bug_patches(in, "bad.patches", bug.bad_kernel);
+  check_bug_patches(in, "good.patches", bug.good_kernel);
+  if (find_case(bug.case_name) == nullptr)
+    in.fail_at_key(
+        "case", "{}: there is no such case: run `make runner` after adding a case; `{} list` shows all cases",
+        bug.case_name, invoked_program_name());
+  check_case_patterns(in, "other_cases", bug.other_affected_case_patterns);
+  for (const FurtherSymptom& one : bug.further_symptoms) check_case_patterns(in, "also", one.case_patterns);
+  // `o2lab new-bug` writes "TODO" into a new bug.toml as a placeholder for the pattern.
+  if (bug.symptom.finding_regex == "TODO")
+    in.fail_at_key(
+        "symptom.verdict",
+        "still TODO: replace this placeholder with a regular expression that matches the failure message of the case");
 }
 
 }  // namespace
@@ -101,7 +130,7 @@ bool Bug::affects_case(const std::string& full_name) const {
   if (const StorageVariantName split = split_storage_suffix(full_name);
       !split.storage.empty() && affects_case(split.case_name))
     return true;
-  return full_name == case_name ||
+  return is_case_or_variant_of(full_name, case_name) ||
          std::ranges::any_of(other_affected_case_patterns, [&](const std::string& pattern) {
            return wildcard_matches(pattern, full_name);
          });
@@ -116,7 +145,7 @@ int Bug::runs_needed_to_reproduce() const {
   return static_cast<int>(std::clamp<double>(runs, kMinRuns, kMaxRuns));
 }
 
-Bug parse_bug(std::string_view text, const fs::path& file) {
+Bug parse_bug(std::string_view text, const fs::path& file, BugReferences references) {
   const TomlReader in(text, file, bug_toml_sections(), "`o2lab new-bug`");
   in.reject_unknown_keys();
   for (const char* path : {"title", "source", "case", "kernels", "bad", "expect.rate", "expect.one_run"})
@@ -154,21 +183,11 @@ Bug parse_bug(std::string_view text, const fs::path& file) {
         "is the same kernel as [bad]: add the fix to the [good] table, or remove the table if no fix is known");
   in.read_number("expect.rate", bug.reproduction_rate, 0.0001, 1);
   in.read_duration("expect.one_run", bug.trial_duration, 1s, 3600s);
-  if (find_case(bug.case_name) == nullptr)
-    in.fail_at_key(
-        "case", "{}: there is no such case: run `make runner` after adding a case; `{} list` shows all cases",
-        bug.case_name, invoked_program_name());
-  for (const std::string& pattern : bug.other_affected_case_patterns)
-    if (std::ranges::none_of(all_cases(), [&](const RegisteredCase& one) {
-          return wildcard_matches(pattern, one.full_name());
-        }))
-      in.fail_at_key("other_cases", "{}: no case matches this pattern: `{} list` shows all cases", pattern,
-                     invoked_program_name());
-  // `o2lab new-bug` writes "TODO" into a new bug.toml as a placeholder for the pattern.
-  if (bug.symptom.finding_regex == "TODO")
-    in.fail_at_key(
-        "symptom.verdict",
-        "still TODO: replace this placeholder with a regular expression that matches the failure message of the case");
+  in.read_string_list("status.seen_on", bug.seen_on);
+  in.read_string_list("status.not_seen_on", bug.not_seen_on);
+  bug.fix_note = read_nonempty_string(in, "status.fix");
+  read_known_bug_tables(toml::parse(text), bug);
+  if (references == BugReferences::checked) check_bug_references(in, bug);
   return bug;
 }
 
@@ -182,25 +201,12 @@ std::vector<std::string> bug_ids(const fs::path& repository) {
   return out;
 }
 
-Bug load_bug(const fs::path& repository, const std::string& id) {
+Bug load_bug(const fs::path& repository, const std::string& id, BugReferences references) {
   for (const fs::path& cases : case_folders(repository))
     if (const fs::path file = cases / "bugs" / id / "bug.toml"; fs::exists(file))
-      return parse_bug(read_user_text_file(file), file);
+      return parse_bug(read_user_text_file(file), file, references);
   fail(ErrorKind::input, "{}: no such directory in cases/bugs: `{} repro` lists the bugs", id,
        invoked_program_name());
-}
-
-std::vector<Bug> bugs_with_known_fix(const fs::path& repository) {
-  std::vector<Bug> out;
-  for (const std::string& id : bug_ids(repository)) {
-    try {
-      Bug bug = load_bug(repository, id);
-      if (!bug.bad_kernel.omitted_fix_numbers.empty()) out.push_back(std::move(bug));
-    } catch (const Error&) {
-      continue;  // `o2lab repro` reports the error in this bug.toml.
-    }
-  }
-  return out;
 }
 
 }  // namespace o2lab

@@ -30,6 +30,36 @@ struct BugKernel {
   std::string description() const;
 };
 
+/// Limits a bug, or one of its symptoms, to some kernels. An empty field is no limit.
+struct KernelCondition {
+  std::string since = {};   ///< first Linux version with the bug
+  std::string before = {};  ///< first Linux version with the fix
+  std::string config = {};  ///< an option that must be y, such as "PROVE_LOCKING"
+};
+
+/// Limits a bug to the versions of a Debian package on the nodes that are older than `before`.
+struct PackageCondition {
+  std::string name = {};  ///< empty: no limit
+  std::string before = {};
+};
+
+/// A further failure that a bug causes: an [[also]] table.
+struct FurtherSymptom {
+  std::vector<std::string> case_patterns = {};  ///< empty: the cases in the subject folders of cases/
+  Symptom symptom = {};
+  /// Regular expressions that must each match a line of a console or of the saved task stacks.
+  std::vector<std::string> log_regexes = {};
+  KernelCondition condition = {};
+  bool retry = false;  ///< the failure is not excused, but the case runs again
+};
+
+/// The fuzzer's programs that meet a bug: a [[fuzz]] table. lab/docs/fuzzing.md documents the fields.
+struct FuzzPredicate {
+  std::string file_system, symptom, detail;
+  std::vector<std::string> volume, operations;
+  std::string place;  ///< file and line of the table
+};
+
 /// A reported bug, as described in cases/bugs/ID/bug.toml.
 struct Bug {
   std::string id;  ///< name of the bug's directory
@@ -52,22 +82,33 @@ struct Bug {
   Duration trial_duration{};  ///< approximate duration of one run of the case on a host without KVM
   fs::path toml_file;
 
-  /// Returns whether the bug can make this case fail: the name equals `case_name` or matches one of
-  /// `other_affected_case_patterns`.
+  std::string fix_number;   ///< of the patch in kernel-config/fixes that fixes the bug; may be empty
+  bool is_unfixed = false;  ///< the lab's patched kernels have the bug too
+  KernelCondition condition;
+  PackageCondition package;
+  std::vector<FurtherSymptom> further_symptoms;
+  std::vector<FuzzPredicate> fuzz_predicates;
+  std::vector<std::string> seen_on, not_seen_on;  ///< recorded results, for the manual
+  std::string fix_note;                           ///< where the fix is, for the manual
+
+  /// Returns whether the bug can make this case fail: the case is `case_name` or a variant of it, or matches
+  /// one of `other_affected_case_patterns`.
   bool affects_case(const std::string& full_name) const;
   /// Returns how many runs on the bad kernel reproduce the bug at least once with 99 % probability, assuming
   /// that `reproduction_rate` is right. The result is between 3 and 10,000.
   int runs_needed_to_reproduce() const;
 };
 
+/// Whether the cases and patches that a bug.toml names must exist. Only `o2lab repro` needs them.
+enum class BugReferences { checked, unchecked };
+
 /// Parses the text of a bug.toml. Throws ErrorKind::input, naming the file, line and key, if the text is
 /// invalid.
-Bug parse_bug(std::string_view text, const fs::path& file);
+Bug parse_bug(std::string_view text, const fs::path& file, BugReferences references = BugReferences::checked);
 /// Returns the names of the directories in cases/bugs/ that have a bug.toml. Does not validate the files.
 std::vector<std::string> bug_ids(const fs::path& repository);
 /// Loads cases/bugs/ID/bug.toml. Throws ErrorKind::input if the bug does not exist or its file is invalid.
-Bug load_bug(const fs::path& repository, const std::string& id);
-/// Returns the bugs for which kernel-config/fixes has a patch. Skips bugs whose bug.toml is invalid.
-std::vector<Bug> bugs_with_known_fix(const fs::path& repository);
+Bug load_bug(const fs::path& repository, const std::string& id,
+             BugReferences references = BugReferences::checked);
 
 }  // namespace o2lab

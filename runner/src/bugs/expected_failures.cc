@@ -5,12 +5,14 @@
 #include <toml++/toml.h>
 
 #include <algorithm>
-#include <cstring>
+#include <set>
 
 #include "base/error.h"
 #include "base/pattern.h"
 #include "base/valid_text.h"
+#include "bugs/bug_tables.h"
 #include "bugs/toml_entries.h"
+#include "judge/bug_effects.h"
 #include "judge/finding_id.h"
 #include "storage/storage.h"
 
@@ -52,17 +54,9 @@ void mark_case_failed(CaseResult& result, const std::string& text) {
   result.messages.insert(result.messages.begin(), {text, "", 0});
 }
 
-std::vector<Bug> reproduced_bugs(std::vector<Bug> bugs, const CaseResult& result) {
-  std::erase_if(bugs, [&](const Bug& bug) {
-    return !bug.affects_case(result.full_name()) || !find_symptom(bug.symptom, result, {});
-  });
-  return bugs;
-}
-
-std::vector<Symptom> symptoms_of(const std::vector<Bug>& bugs) {
+std::vector<Symptom> symptoms_of(const std::vector<BugMatch>& matches) {
   std::vector<Symptom> out;
-  out.reserve(bugs.size());
-  for (const Bug& bug : bugs) out.push_back(bug.symptom);
+  for (const BugMatch& match : matches) out.push_back(match.symptom);
   return out;
 }
 
@@ -70,16 +64,17 @@ std::string bug_title_and_path(const Bug& bug) {
   return fmt::format("{} (cases/bugs/{}/bug.toml)", bug.title, bug.id);
 }
 
-/// Splits a condition from expected.toml, such as "ocfs2-tools < 1.8.8", into the package name and the
-/// version.
-std::pair<std::string, std::string> parse_package_condition(const std::string& text,
-                                                            const std::string& entry_location) {
-  static const Pattern condition(R"( *([a-z0-9][-+.a-z0-9]*) *< *([0-9][-+.~0-9A-Za-z]*) *)");
-  const std::optional<Pattern::Match> match = condition.match_whole(text);
-  if (!match)
-    fail(ErrorKind::input, "{}: package = \"{}\": write \"NAME < VERSION\"", entry_location,
-         to_truncated_line(text));
-  return {match->groups[1], match->groups[2]};
+/// On a recorded kernel, the pass of a reproducer means that the record or the reproducer is wrong.
+void judge_passed_reproducer(const KernelBugs& bugs, CaseResult& result) {
+  for (const Bug& bug : bugs.possible) {
+    if (!always_reproduces(bug, result)) continue;
+    if (!bugs.is_recorded) {
+      result.known_bugs[bug.id] = bug_effect::kGone;
+    } else if (bug.is_unfixed) {
+      result.expected = bug_title_and_path(bug);
+      mark_case_failed(result, "passed, though expected to fail: correct [affects]: " + result.expected);
+    }
+  }
 }
 
 }  // namespace
@@ -97,24 +92,16 @@ ExpectedFailures::ExpectedFailures(const fs::path& file, const std::vector<std::
     const toml::table& table = *node.as_table();
     Entry entry;
     entry.place = fmt::format("{}:{}", file.native(), table.source().begin.line);
-    for (const auto& [key, value] : table)
-      if (key != "case" && key != "kernel" && key != "since" && key != "before" && key != "package" &&
-          key != "verdict" && key != "fsck" && key != "reason" && key != "link" && key != "expires")
-        fail(
-            ErrorKind::input,
-            "{}: {}: unknown key: use case, kernel, since, before, package, verdict, fsck, reason, link, expires",
-            entry.place, key.str());
+    reject_other_keys(
+        table,
+        {"case", "kernel", "since", "before", "package", "verdict", "fsck", "reason", "link", "expires"},
+        entry.place);
     entry.pattern = required_string(table, "case", entry.place);
-    if (table.contains("kernel")) entry.kernel = required_string(table, "kernel", entry.place);
-    if (table.contains("since")) entry.since = required_string(table, "since", entry.place);
-    if (table.contains("before")) entry.before = required_string(table, "before", entry.place);
-    if (table.contains("package"))
-      std::tie(entry.package, entry.package_before) =
-          parse_package_condition(required_string(table, "package", entry.place), entry.place);
-    if (table.contains("verdict"))
-      entry.symptom.finding_regex = required_string(table, "verdict", entry.place);
-    if (const std::string invalid = pattern_error(entry.symptom.finding_regex); !invalid.empty())
-      fail(ErrorKind::input, "{}: verdict {}", entry.place, invalid);
+    entry.kernel = optional_string(table, "kernel", entry.place);
+    entry.since = optional_string(table, "since", entry.place);
+    entry.before = optional_string(table, "before", entry.place);
+    entry.package = read_package_condition(table, entry.place);
+    entry.symptom.finding_regex = optional_pattern(table, "verdict", entry.place);
     if (table.contains("fsck")) entry.symptom.fsck_codes = read_fsck_codes(table, entry.place);
     entry.reason = required_string(table, "reason", entry.place);
     entry.link = required_string(table, "link", entry.place);
@@ -137,9 +124,8 @@ std::map<std::string, std::string> ExpectedFailures::kernel_names_by_entry_locat
 }
 
 bool ExpectedFailures::is_installed_package_affected(const Entry& entry) const {
-  const std::string version = package_version_lookup_ ? package_version_lookup_(entry.package) : "";
-  const std::string without_epoch = version.substr(version.find(':') + 1);
-  return !version.empty() && ::strverscmp(without_epoch.c_str(), entry.package_before.c_str()) < 0;
+  return package_version_lookup_ &&
+         is_affected_package(entry.package, package_version_lookup_(entry.package.name));
 }
 
 const ExpectedFailures::Entry* ExpectedFailures::entry_for(const std::string& full_name,
@@ -150,17 +136,17 @@ const ExpectedFailures::Entry* ExpectedFailures::entry_for(const std::string& fu
            (entry.kernel.empty() || kernel_name_matches_(entry.kernel, flavour)) &&
            (entry.since.empty() || is_version_at_least_(flavour, entry.since)) &&
            (entry.before.empty() || !is_version_at_least_(flavour, entry.before)) &&
-           (entry.package.empty() || is_installed_package_affected(entry));
+           (entry.package.name.empty() || is_installed_package_affected(entry));
   });
   return at == entries_.end() ? nullptr : &*at;
 }
 
-bool ExpectedFailures::is_expected_failure(CaseResult result) const {
-  apply_to_result(result);
+bool ExpectedFailures::is_expected_failure(CaseResult result, const fs::path& run_dir) const {
+  apply_to_result(result, run_dir);
   return result.failed_as_expected();
 }
 
-void ExpectedFailures::apply_entry_to_result(const Entry& entry, const std::vector<Bug>& bugs,
+void ExpectedFailures::apply_entry_to_result(const Entry& entry, const std::vector<BugMatch>& bugs,
                                              CaseResult& result) const {
   if (entry.expires < today_) {
     const std::string text = fmt::format("{}: the expected failure expired on {}: {}", entry.place,
@@ -188,33 +174,54 @@ void ExpectedFailures::apply_entry_to_result(const Entry& entry, const std::vect
                                          entry.place, entry.reason_with_link()));
 }
 
-void ExpectedFailures::apply_to_result(CaseResult& result) const {
+void ExpectedFailures::apply_to_result(CaseResult& result, const fs::path& run_dir) const {
   if (!result.has_verdict()) return;
-  const Entry* entry = entry_for(result.full_name(), result.flavour);
-  const UnfixedBugs unfixed = unfixed_bugs_lookup_ && result.verdict == Verdict::fail
-                                  ? unfixed_bugs_lookup_(result.flavour)
-                                  : UnfixedBugs();
-  const std::vector<Bug> present = reproduced_bugs(unfixed.present, result);
-  if (is_exempt_ && is_exempt_(result)) {
-    if (result.verdict == Verdict::fail && (entry != nullptr || !present.empty()))
+  const std::string name = result.full_name();
+  const bool passed = result.verdict == Verdict::pass;
+  const Entry* entry = entry_for(name, result.flavour);
+  const KernelBugs bugs = bug_lookup_ ? bug_lookup_(result.flavour) : KernelBugs();
+  const std::vector<BugMatch> met = match_bugs(bugs.possible, result, run_dir);
+  const auto own = std::ranges::find_if(
+      met, [&](const BugMatch& one) { return is_case_or_variant_of(name, one.bug->case_name); });
+  if ((entry != nullptr || own != met.end()) && is_exempt_ && is_exempt_(result)) {
+    if (!passed)
       result.messages.push_back({fmt::format(
           "not excused as a known failure, because you named the case and the kernel is your own: {}",
-          entry != nullptr ? entry->reason_with_link() : bug_title_and_path(present.front()))});
+          entry != nullptr ? entry->reason_with_link() : bug_title_and_path(*own->bug))});
     return;
   }
   // An entry excuses the failure of a storage variant of its case, but does not require that failure.
-  if (entry != nullptr && result.verdict == Verdict::pass &&
-      !wildcard_matches(entry->pattern, result.full_name()))
-    return;
-  if (entry != nullptr) return apply_entry_to_result(*entry, present, result);
-  if (!present.empty() && unexplained_findings(symptoms_of(present), result).empty()) {
-    result.expected = bug_title_and_path(present.front());
+  if (entry != nullptr && passed && !wildcard_matches(entry->pattern, name)) return;
+  if (entry != nullptr) return apply_entry_to_result(*entry, met, result);
+  if (passed) return judge_passed_reproducer(bugs, result);
+  if (met.empty()) {
+    for (const BugMatch& match : match_bugs(bugs.fixed, result, run_dir))
+      result.messages.push_back(
+          {"not excused as a known bug, because this kernel has its fix: " + bug_title_and_path(*match.bug)});
     return;
   }
-  for (const Bug& bug : reproduced_bugs(unfixed.uncertain, result))
-    result.messages.push_back({fmt::format(
-        "not excused as a known bug, because this source has its fix or the fix does not apply to it: {}",
-        bug_title_and_path(bug))});
+  const std::string known = bug_title_and_path(*(own != met.end() ? own : met.begin())->bug);
+  CaseResult judged = result;
+  // An attempt that was retried for a race had no report but that of the race.
+  if (std::ranges::any_of(result.known_bugs,
+                          [](const auto& one) { return one.second == bug_effect::kRetried; }))
+    judged.retried_findings.clear();
+  if (const std::vector<Finding> others = unexplained_findings(symptoms_of(met), judged); !others.empty())
+    return mark_case_failed(result, fmt::format("failed as known, but also by this: {} (known: {})",
+                                                to_truncated_line(others.front().text), known));
+  result.expected = known;
+  for (const BugMatch& match : met) result.known_bugs[match.bug->id] = bug_effect::kExcused;
+}
+
+std::string ExpectedFailures::known_race_in(const CaseResult& result, const fs::path& run_dir) const {
+  if (!bug_lookup_ || result.verdict != Verdict::fail || is_expected_failure(result, run_dir)) return "";
+  std::set<std::string> flavours{result.flavour};
+  for (const auto& [node, flavour] : result.kernels) flavours.insert(flavour);
+  for (const std::string& flavour : flavours) {
+    const KernelBugs bugs = bug_lookup_(flavour);
+    if (const Bug* bug = match_known_race(bugs.possible, result, run_dir)) return bug->id;
+  }
+  return "";
 }
 
 }  // namespace o2lab

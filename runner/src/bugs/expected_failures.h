@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Reads cases/expected.toml and decides whether the failure of a case is a known one.
+// Decides from expected.toml and the known bugs whether the failure of a case is expected.
 #pragma once
 
 #include <chrono>
@@ -9,7 +9,8 @@
 #include <vector>
 
 #include "base/fd.h"
-#include "bugs/bug.h"
+#include "bugs/bug_matches.h"
+#include "bugs/kernel_bugs.h"
 #include "judge/result.h"
 
 namespace o2lab {
@@ -32,25 +33,17 @@ class ExpectedFailures {
   ExpectedFailures(const fs::path& file, const std::vector<std::string>& cases, Day today,
                    IsVersionAtLeast is_since, PackageVersion package_version = {});
 
-  /// The known bugs (cases/bugs) that an unpatched kernel may have, because it was built without their
-  /// patches from kernel-config/fixes.
-  struct UnfixedBugs {
-    std::vector<Bug> present = {};  ///< the kernel source is known to have these bugs
-    /// the kernel source already has their fix, or the fix does not apply to it
-    std::vector<Bug> uncertain = {};
-  };
-  using UnfixedBugsLookup = std::function<UnfixedBugs(const std::string& flavour)>;
-  /// Sets the function that lists the unfixed bugs of a kernel flavour. A failure with the symptom of a bug
-  /// in UnfixedBugs::present then counts as expected. A pass of the same case is not an error.
-  void tolerate_unfixed_bugs(UnfixedBugsLookup unfixed) { unfixed_bugs_lookup_ = std::move(unfixed); }
+  using BugLookup = std::function<KernelBugs(const std::string& flavour)>;
+  /// Makes a failure count as expected if the bugs that its kernel may have explain all of its findings.
+  void excuse_known_bugs(BugLookup lookup) { bug_lookup_ = std::move(lookup); }
   /// Returns whether `name`, the value of `kernel =` in an expected.toml entry, refers to the kernel
   /// `flavour`. The default matcher compares the two strings for equality.
   using KernelNameMatcher = std::function<bool(const std::string& name, const std::string& flavour)>;
   void set_kernel_name_matcher(KernelNameMatcher names_kernel) {
     kernel_name_matches_ = std::move(names_kernel);
   }
-  /// Makes apply_to_result() ignore expected.toml and the unfixed bugs for each result for which `is_exempt`
-  /// returns true. Such a failure stays a failure, and such a pass stays a pass.
+  /// Exempts the results for which `is_exempt` returns true from expected.toml, and from the bugs whose
+  /// reproducer the case is.
   void set_exemption_predicate(std::function<bool(const CaseResult&)> is_exempt) {
     is_exempt_ = std::move(is_exempt);
   }
@@ -61,12 +54,14 @@ class ExpectedFailures {
   /// Returns the `kernel =` values in expected.toml, keyed by the "FILE:LINE" of their entries.
   std::map<std::string, std::string> kernel_names_by_entry_location() const;
 
-  /// Marks a failure as expected if an expected.toml entry or an unfixed bug explains it. If the case has an
+  /// Marks a failure as expected if an expected.toml entry or a known bug explains it. If the case has an
   /// entry, but passed or failed in another way, or if the entry has expired, the result becomes a failure
-  /// with a message that names the entry.
-  void apply_to_result(CaseResult& result) const;
+  /// with a message that names the entry. The logs of the nodes are read from `run_dir`.
+  void apply_to_result(CaseResult& result, const fs::path& run_dir = {}) const;
   /// Returns whether apply_to_result() would mark the result as an expected failure.
-  bool is_expected_failure(CaseResult result) const;
+  bool is_expected_failure(CaseResult result, const fs::path& run_dir = {}) const;
+  /// Returns the ID of the known race, on any node, that has ended this attempt; empty if there is none.
+  std::string known_race_in(const CaseResult& result, const fs::path& run_dir) const;
 
  private:
   struct Entry {
@@ -74,9 +69,7 @@ class ExpectedFailures {
     std::string kernel;  ///< kernel that the entry applies to: FLAVOUR or FLAVOUR@SERIES_PART; empty: any
     std::string since;   ///< first Linux version that the entry applies to; empty: any
     std::string before;  ///< first Linux version with the fix; empty: not fixed yet
-    /// The entry applies only if the Debian package `package` on the nodes is older than the version
-    /// `package_before`. Both are empty if the entry does not depend on a package.
-    std::string package, package_before;
+    PackageCondition package;
     Symptom symptom;  ///< how the case is expected to fail; an empty symptom matches any failure
     std::string reason;
     std::string link;
@@ -86,14 +79,14 @@ class ExpectedFailures {
   };
   const Entry* entry_for(const std::string& full_name, const std::string& flavour) const;
   bool is_installed_package_affected(const Entry& entry) const;
-  void apply_entry_to_result(const Entry& entry, const std::vector<Bug>& bugs, CaseResult& result) const;
+  void apply_entry_to_result(const Entry& entry, const std::vector<BugMatch>& bugs, CaseResult& result) const;
   std::vector<Entry> entries_;
   Day today_{};
   bool expiry_is_error_ = true;
   IsVersionAtLeast is_version_at_least_;
   KernelNameMatcher kernel_name_matches_ = std::equal_to();
   PackageVersion package_version_lookup_;
-  UnfixedBugsLookup unfixed_bugs_lookup_;
+  BugLookup bug_lookup_;
   std::function<bool(const CaseResult&)> is_exempt_;
 };
 

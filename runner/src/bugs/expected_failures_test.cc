@@ -5,7 +5,9 @@
 #include <gtest/gtest.h>
 
 #include "base/refusal_for_test.h"
+#include "base/temporary_dir.h"
 #include "report/junit.h"
+#include "report/known_bug_text.h"
 #include "report/ktap.h"
 #include "report/summary_line.h"
 #include "suite/test_result.h"
@@ -169,15 +171,15 @@ TEST(ExpectedFailures, KernelWithoutAFixMayReproduceItsBug) {
   bug.case_name = "Fencing.Hung";
   bug.symptom.finding_regex = "it s.id";
   ExpectedFailures known;
-  known.tolerate_unfixed_bugs([&](const std::string& flavour) {
-    return ExpectedFailures::UnfixedBugs{flavour == "lab" ? std::vector{bug} : std::vector<Bug>()};
+  known.excuse_known_bugs([&](const std::string& flavour) {
+    return KernelBugs{flavour == "lab" ? std::vector{bug} : std::vector<Bug>()};
   });
   CaseResult one = result(Verdict::fail);
   known.apply_to_result(one);
   EXPECT_EQ(one.expected, "loses a race (cases/bugs/race/bug.toml)");
   one = result(Verdict::pass);
   known.apply_to_result(one);
-  EXPECT_EQ(one, result(Verdict::pass)) << "the source may have a fix of its own";
+  EXPECT_FALSE(one.failed()) << "the source may have a fix of its own";
   EXPECT_FALSE(known.is_expected_failure(result(Verdict::fail, "Kill")));
   one = result(Verdict::fail);
   one.flavour = "patched";
@@ -202,7 +204,7 @@ TEST(ExpectedFailures, BugAppliesToItsOtherCasesEvenIfTheyHaveAnEntry) {
   Bug bug = bug_with("Failover.Kill", "keep their space");
   bug.other_affected_case_patterns = {"Fencing.H*"};
   const auto allow = [&](ExpectedFailures known) {
-    known.tolerate_unfixed_bugs([&](const std::string&) { return ExpectedFailures::UnfixedBugs{{bug}}; });
+    known.excuse_known_bugs([&](const std::string&) { return KernelBugs{{bug}}; });
     return known;
   };
   CaseResult one = result(Verdict::fail);
@@ -214,15 +216,89 @@ TEST(ExpectedFailures, BugAppliesToItsOtherCasesEvenIfTheyHaveAnEntry) {
   EXPECT_TRUE(allow({}).is_expected_failure(one));
 }
 
-TEST(ExpectedFailures, UncertainBugIsMentionedButTheCaseStillFails) {
+TEST(ExpectedFailures, FixedBugIsMentionedButTheCaseStillFails) {
   ExpectedFailures known;
-  known.tolerate_unfixed_bugs([](const std::string&) {
-    return ExpectedFailures::UnfixedBugs{.uncertain = {bug_with("Fencing.Hung", "it s.id")}};
-  });
+  known.excuse_known_bugs(
+      [](const std::string&) { return KernelBugs{.fixed = {bug_with("Fencing.Hung", "it s.id")}}; });
   CaseResult one = result(Verdict::fail);
   known.apply_to_result(one);
   EXPECT_TRUE(one.failed());
   EXPECT_THAT(one.messages.back().text, HasSubstr("cases/bugs/orphan/bug.toml"));
+}
+
+ExpectedFailures knowing(const Bug& bug, bool is_recorded = false) {
+  ExpectedFailures out;
+  out.excuse_known_bugs([=](const std::string& flavour) {
+    return flavour == "lab" ? KernelBugs{{bug}, {}, is_recorded} : KernelBugs();
+  });
+  return out;
+}
+
+TEST(ExpectedFailures, PassOfAReproducerFailsOnlyOnARecordedKernel) {
+  Bug bug = bug_with("Fencing.Hung", "it s.id");
+  bug.is_unfixed = true;
+  const auto pass_on = [&](bool is_recorded) {
+    CaseResult one = result(Verdict::pass);
+    knowing(bug, is_recorded).apply_to_result(one);
+    return one;
+  };
+  EXPECT_TRUE(pass_on(true).failed());
+  EXPECT_FALSE(pass_on(false).failed());
+  EXPECT_EQ(gone_bugs_summary({pass_on(false)}), "known bugs that did not reproduce: orphan");
+  EXPECT_EQ(gone_bugs_summary({pass_on(false), result(Verdict::fail)}), "");
+  bug.reproduction_rate = 0.8;
+  EXPECT_EQ(pass_on(true), result(Verdict::pass));
+}
+
+TEST(ExpectedFailures, FurtherSymptomNeedsItsLogLineAndHoldsInANamedCase) {
+  const TemporaryDir run(fs::temp_directory_path());
+  Bug bug = bug_with("Failover.Kill", "other");
+  bug.further_symptoms = {{{"Fencing.*"}, {"", "it s.id"}, {"nlink = 0"}}};
+  ExpectedFailures known = knowing(bug);
+  known.set_exemption_predicate([](const CaseResult&) { return true; });
+  CaseResult one = result(Verdict::fail);
+  one.dir = ".";
+  EXPECT_FALSE(known.is_expected_failure(one, run.path()));
+  write_file(run.path() / "node2.console", "nlink = 0\n");
+  bug.further_symptoms[0].case_patterns.clear();
+  EXPECT_FALSE(knowing(bug).is_expected_failure(one, run.path())) << "the case is not one of the lab's";
+  known.apply_to_result(one, run.path());
+  EXPECT_TRUE(one.failed_as_expected());
+  EXPECT_EQ(known_bugs_summary({nlohmann::json(one).get<CaseResult>(), one}),
+            "1 known bug in 1 case: 1 excused");
+}
+
+TEST(ExpectedFailures, KnownRaceIsRetriedUnlessThatWouldDiscardEvidence) {
+  const TemporaryDir run(fs::temp_directory_path());
+  Bug bug = bug_with("Failover.Kill", "other");
+  bug.further_symptoms = {{.case_patterns = {"F*"},
+                           .symptom = {"", "it s.id"},
+                           .log_regexes = {"wait_for_master"},
+                           .retry = true}};
+  const ExpectedFailures known = knowing(bug);
+  const auto race_in = [&](CaseResult attempt) {
+    attempt.dir = ".";
+    EXPECT_FALSE(known.is_expected_failure(attempt, run.path()));
+    return known.known_race_in(attempt, run.path());
+  };
+  CaseResult one = result(Verdict::fail);
+  EXPECT_EQ(race_in(one), "");
+  write_file(run.path() / "node1.locks", "wait_for_master\n");
+  EXPECT_EQ(race_in(one), "orphan");
+  EXPECT_EQ(race_in(result(Verdict::fail, "Kill")), "") << "the reproducer of the race";
+  one.flavour = "patched";
+  EXPECT_EQ(race_in(one), "");
+  one.kernels[2] = "lab";
+  EXPECT_EQ(race_in(one), "orphan");
+  one.messages.push_back({"something else", "", 0, FindingKind::timeout});
+  EXPECT_EQ(race_in(one), "orphan");
+  for (const FindingKind kind :
+       {FindingKind::check, FindingKind::audit, FindingKind::death, FindingKind::kernel_report}) {
+    one.messages.back().kind = kind;
+    EXPECT_EQ(race_in(one), "") << name_of(kind);
+  }
+  one.messages = {{"something else", "", 0, FindingKind::timeout}};
+  EXPECT_EQ(race_in(one), "") << "the symptom of the race is missing";
 }
 
 TEST(ExpectedFailures, ExemptCaseKeepsItsVerdict) {

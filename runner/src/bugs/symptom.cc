@@ -79,6 +79,15 @@ std::optional<std::string> find_symptom(const Symptom& symptom, const CaseResult
   return {};
 }
 
+bool node_logs_match(const std::string& pattern, const CaseResult& result, const fs::path& run_dir) {
+  std::error_code ignored;
+  for (const fs::directory_entry& file : fs::directory_iterator(run_dir / result.folder(), ignored))
+    if ((file.path().extension() == ".console" || file.path().extension() == ".locks") &&
+        first_matching_line(read_file_or_empty(file.path()), pattern))
+      return true;
+  return false;
+}
+
 std::vector<Finding> unexplained_findings(const std::vector<Symptom>& symptoms, const CaseResult& result) {
   const auto any_symptom = [&](const auto& predicate) { return std::ranges::any_of(symptoms, predicate); };
   std::set<int> nodes_with_symptom;  // nodes with a kernel report that shows a symptom

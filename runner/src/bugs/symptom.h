@@ -33,6 +33,9 @@ std::string pattern_error(const std::string& pattern);
 std::optional<std::string> find_symptom(const Symptom& symptom, const CaseResult& result,
                                         const fs::path& run_dir);
 
+/// Returns whether a line of a node's console, or of its saved lock state and task stacks, matches `pattern`.
+bool node_logs_match(const std::string& pattern, const CaseResult& result, const fs::path& run_dir);
+
 /// Returns the findings of a failed case that none of the symptoms explains, including kernel reports from
 /// retried attempts. A symptom explains findings that match Symptom::finding_regex, kernel reports that match
 /// Symptom::console_regex, file system damage listed in Symptom::fsck_codes, and the panic and node death

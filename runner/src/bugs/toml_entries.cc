@@ -1,8 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "bugs/toml_entries.h"
 
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
 #include "base/error.h"
 #include "base/user_text.h"
+#include "bugs/symptom.h"
 
 namespace o2lab {
 
@@ -28,6 +33,41 @@ std::string required_string(const toml::table& table, const char* key, const std
   if (!value || value->find_first_not_of(" \t\n") == std::string::npos)
     fail(ErrorKind::input, "{}: {} = \"...\" is missing", entry_location, key);
   return *value;
+}
+
+std::string optional_string(const toml::table& table, const char* key, const std::string& entry_location) {
+  return table.contains(key) ? required_string(table, key, entry_location) : "";
+}
+
+std::string optional_pattern(const toml::table& table, const char* key, const std::string& entry_location) {
+  std::string pattern = optional_string(table, key, entry_location);
+  if (const std::string error = pattern.empty() ? "" : pattern_error(pattern); !error.empty())
+    fail(ErrorKind::input, "{}: {} {}", entry_location, key, error);
+  return pattern;
+}
+
+std::vector<std::string> optional_strings(const toml::table& table, const char* key,
+                                          const std::string& entry_location) {
+  std::vector<std::string> out;
+  if (!table.contains(key)) return out;
+  const toml::array* list = table[key].as_array();
+  if (list == nullptr || !list->is_homogeneous<std::string>())
+    fail(ErrorKind::input, "{}: {} must be a list of strings", entry_location, key);
+  for (const toml::node& text : *list) out.push_back(text.value_or(std::string()));
+  return out;
+}
+
+bool optional_flag(const toml::table& table, const char* key, const std::string& entry_location) {
+  if (table.contains(key) && !table[key].is_boolean())
+    fail(ErrorKind::input, "{}: {} must be true or false", entry_location, key);
+  return table[key].value_or(false);
+}
+
+void reject_other_keys(const toml::table& table, const std::vector<std::string>& keys,
+                       const std::string& entry_location) {
+  for (const auto& [key, value] : table)
+    if (std::ranges::count(keys, key.str()) == 0)
+      fail(ErrorKind::input, "{}: {}: unknown key: use {}", entry_location, key.str(), fmt::join(keys, ", "));
 }
 
 }  // namespace o2lab

@@ -5,7 +5,9 @@
 
 #include <algorithm>
 
+#include "bugs/kernel_bugs.h"
 #include "campaign/bug_folder.h"
+#include "judge/bug_effects.h"
 
 namespace o2lab {
 
@@ -25,11 +27,12 @@ int run_fuzz_job_with_restarts(FuzzTarget& target, FuzzJob& job, const FuzzSearc
 }
 
 void fuzz_in_case(Lab& lab, const FuzzCaseLimits& limits, FuzzSearchOptions options) {
+  const std::vector<Bug> bugs = possible_bugs_of(lab);
   FuzzJob job{.file_system = lab.spec().file_system,
               .seed = limits.seed,
               .end_volume = limits.volumes,
               .seconds = to_seconds(limits.host_time),
-              .known = load_known_fuzz_bugs(default_known_fuzz_bugs_file())};
+              .known = known_fuzz_bugs_of(bugs)};
   job.known.insert(job.known.end(), limits.ignored.begin(), limits.ignored.end());
   options.always_avoids_known_crashes = true;  // each one costs a boot of all nodes
   options.on_progress = [&](const std::string& text) { lab.record().set_step(text); };
@@ -53,6 +56,10 @@ void fuzz_in_case(Lab& lab, const FuzzCaseLimits& limits, FuzzSearchOptions opti
     lab.fail_with_data_corruption(fmt::format("{}\n{}reproducer: {}", shrunk.finding.text(),
                                               shrunk.is_reproducible ? text_of(shrunk.program) : "",
                                               (dir / "steps.sh").native()));
+  }
+  for (const Bug& bug : bugs) {
+    if (job.counters.avoided.contains(bug.id)) lab.record().note_known_bug(bug.id, bug_effect::kAvoided);
+    if (job.counters.hits.contains(bug.id)) lab.record().note_known_bug(bug.id, bug_effect::kExcused);
   }
   std::vector<std::string> hits;
   for (const auto& [bug, count] : job.counters.hits) hits.push_back(fmt::format("{} ({})", bug, count));

@@ -22,7 +22,7 @@ inline constexpr int kMaxFuzzRestarts = 10;
 int run_fuzz_job_with_restarts(FuzzTarget& target, FuzzJob& job, const FuzzSearchOptions& options,
                                const std::function<void()>& restart_nodes);
 
-/// Searches on the case's nodes. Each finding that is not in cases/fuzz-known.toml fails the case and gets a
+/// Searches on the case's nodes. Each finding that no known bug explains fails the case and gets a
 /// bug folder in findings/ of the case's directory. If such a finding takes a node down, the search ends and
 /// the finding is not shrunk. The case needs the cluster of ForFuzzing().
 void fuzz_in_case(Lab& lab, const FuzzCaseLimits& limits, FuzzSearchOptions options = {});

@@ -10,7 +10,7 @@
 namespace o2lab {
 
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(FuzzSettings, file_system, kernel, reference, seed, seconds,
-                                                shard_index, shard_count, nodes)
+                                                shard_index, shard_count, nodes, is_strict)
 
 namespace {
 

@@ -13,7 +13,8 @@ struct FuzzSettings {
   uint64_t seed = 0;
   double seconds = 0;
   int shard_index = 0, shard_count = 1;
-  int nodes = 2;  ///< of each lab
+  int nodes = 2;           ///< of each lab
+  bool is_strict = false;  ///< --known-bugs strict
 };
 
 struct FuzzState {

@@ -24,7 +24,8 @@ struct RunArguments : CaseChoice {
   double within = 0.1;   ///< --within: the required half-width of the confidence interval of the failure rate
   std::string against;   ///< --against: the kernel to compare with, FLAVOUR or FLAVOUR@PART
   std::string expected;  ///< --expected: the file of expected failures to use instead of cases/expected.toml
-  Requirements requirements;  ///< --modules, --packages, …: added to every selected case
+  std::string known_bugs = "auto";  ///< --known-bugs: auto, excuse or strict
+  Requirements requirements;        ///< --modules, --packages, …: added to every selected case
   bool fail_on_skip = false;
   bool build_only = false;
   std::string resume_dir;                           ///< directory of the run to resume

@@ -9,7 +9,7 @@
 
 namespace o2lab {
 
-// cases/fuzz-known.toml explains these circumstances.
+// lab/docs/fuzzing.md explains these circumstances.
 inline constexpr const char* kPastEof = "past-eof";
 inline constexpr const char* kPartialCluster = "partial-cluster";
 inline constexpr const char* kSmallSource = "small-source";

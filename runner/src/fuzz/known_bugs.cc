@@ -6,13 +6,15 @@
 #include <algorithm>
 
 #include "base/error.h"
+#include "base/once_cache.h"
 #include "base/paths.h"
 #include "base/pattern.h"
 #include "base/strings.h"
+#include "bugs/bug_tables.h"
 #include "bugs/symptom.h"
 #include "bugs/toml_entries.h"
 #include "fuzz/file_sketch.h"
-#include "stack/file_systems.h"
+#include "fuzz/hazards.h"
 
 namespace o2lab {
 
@@ -34,20 +36,33 @@ struct OperationPattern {
       : names(text.substr(0, text.find(' '))),
         settings(text.substr(std::min(text.size(), names.size() + 1))) {}
 
+  bool has_name_of(const FuzzOperation& one) const {
+    return names == "*" || is_among(names, info_of(one.kind).name);
+  }
+
   /// Returns the program without the operations that match.
   FuzzProgram removed_from(const FuzzProgram& program) const {
-    std::optional<Pattern> pattern;
-    FuzzProgram out{program.volume};
+    FuzzProgram out = program;
+    if (std::erase_if(out.operations, [&](const FuzzOperation& one) { return has_name_of(one); }) == 0 ||
+        settings.empty())
+      return out;
+    out.operations.clear();
+    // Every program is tested for dozens of triggers.
+    static OnceCache<std::string, std::shared_ptr<const Pattern>> compiled;
+    const auto pattern =
+        compiled.get(settings, [](const std::string& text) { return std::make_shared<const Pattern>(text); });
     FuzzFileSketch files(program.volume);
+    FuzzHazards hazards(program.volume);
     for (const FuzzOperation& one : program.operations) {
-      if (is_among(names, info_of(one.kind).name)) {
-        if (settings.empty()) continue;
-        if (!pattern) pattern.emplace(settings);
-        if (pattern->find_first(
-                fmt::format("{} {}", text_of(one), fmt::join(files.circumstances_of(one), " "))))
+      if (has_name_of(one)) {
+        const std::string line =
+            fmt::format("{} {}", text_of(one), fmt::join(files.circumstances_of(one), " "));
+        if (pattern->find_first(line) ||
+            pattern->find_first(fmt::format("{}", fmt::join(hazards.conditions_of(one), " "))))
           continue;
       }
       files.apply(one);
+      hazards.apply(one);
       out.operations.push_back(one);
     }
     return out;
@@ -56,41 +71,22 @@ struct OperationPattern {
   std::string names, settings;
 };
 
-std::vector<std::string> read_word_list(const toml::table& table, const char* key, const std::string& place) {
-  std::vector<std::string> out;
-  if (!table.contains(key)) return out;
-  const toml::array* list = table[key].as_array();
-  if (list == nullptr || !list->is_homogeneous<std::string>())
-    fail(ErrorKind::input, "{}: {} must be a list of strings", place, key);
-  for (const toml::node& word : *list) out.push_back(word.value_or(std::string()));
-  return out;
-}
-
-KnownFuzzBug read_known_bug(const toml::table& table, const std::string& place) {
-  for (const auto& [key, value] : table)
-    if (!is_among("bug|fs|symptom|detail|volume|operations", std::string(key.str())))
-      fail(ErrorKind::input, "{}: {}: the keys are bug, fs, symptom, detail, volume and operations", place,
-           key.str());
-  KnownFuzzBug out{required_string(table, "bug", place),
-                   required_string(table, "fs", place),
-                   required_string(table, "symptom", place),
-                   table.contains("detail") ? required_string(table, "detail", place) : "",
-                   read_word_list(table, "volume", place),
-                   read_word_list(table, "operations", place)};
-  for (const std::string& error :
-       {file_system_name_error(out.file_system), pattern_error(out.symptom), pattern_error(out.detail)})
-    if (!error.empty()) fail(ErrorKind::input, "{}: {}", place, error);
+KnownFuzzBug checked_predicate(const std::string& bug, const FuzzPredicate& predicate) {
+  const std::string& place = predicate.place;
+  KnownFuzzBug out{bug,
+                   predicate.file_system,
+                   predicate.symptom,
+                   predicate.detail,
+                   predicate.volume,
+                   predicate.operations};
   for (const std::string& text : out.operations) {
     const OperationPattern pattern(text);
     for (const std::string& name : split_at(pattern.names, '|'))
-      if (find_fuzz_operation(name) == nullptr)
+      if (pattern.names != "*" && find_fuzz_operation(name) == nullptr)
         fail(ErrorKind::input, "{}: \"{}\" is not an operation: see lab/docs/fuzzing.md", place, name);
     if (const std::string error = pattern_error(pattern.settings); !error.empty())
       fail(ErrorKind::input, "{}: {}", place, error);
   }
-  if (out.detail.empty() && out.volume.empty() && out.operations.empty())
-    fail(ErrorKind::input, "{}: a symptom alone would hide other bugs: add detail, volume or operations",
-         place);
   return out;
 }
 
@@ -141,7 +137,7 @@ bool KnownFuzzBug::may_occur_in(const FuzzProgram& program) const {
 }
 
 bool KnownFuzzBug::has_symptom(const std::string& text) const {
-  return static_cast<bool>(Pattern(symptom).match_whole(text));
+  return !symptom.empty() && Pattern(symptom).match_whole(text);
 }
 
 bool KnownFuzzBug::matches(const FuzzProgram& program, const FuzzFinding& finding) const {
@@ -153,7 +149,7 @@ bool KnownFuzzBug::matches(const FuzzProgram& program, const FuzzFinding& findin
     return false;
   // std::regex recurses for each character of a match.
   constexpr size_t kMaxDetailBytes = 2000;
-  return may_occur_in(program) && has_symptom(finding.symptom) &&
+  return has_symptom(finding.symptom) && may_occur_in(program) &&
          Pattern(detail).find_first(finding.detail.substr(0, kMaxDetailBytes));
 }
 
@@ -172,14 +168,37 @@ bool KnownFuzzBug::is_failure_of_trigger(const FuzzFinding& finding) const {
 
 std::vector<KnownFuzzBug> load_known_fuzz_bugs(const fs::path& file) {
   std::vector<KnownFuzzBug> out;
-  for (const toml::node& entry : read_toml_entries(file, "known"))
-    out.push_back(
-        read_known_bug(*entry.as_table(), fmt::format("{}:{}", file.native(), entry.source().begin.line)));
+  for (const toml::node& entry : read_toml_entries(file, "known")) {
+    const toml::table& table = *entry.as_table();
+    const std::string place = fmt::format("{}:{}", file.native(), entry.source().begin.line);
+    reject_other_keys(table, {"bug", "fs", "symptom", "detail", "volume", "operations"}, place);
+    out.push_back(checked_predicate(required_string(table, "bug", place), read_fuzz_predicate(table, place)));
+  }
   return out;
 }
 
-fs::path default_known_fuzz_bugs_file() {
-  return repository_root() / "cases/fuzz-known.toml";
+std::vector<KnownFuzzBug> known_fuzz_bugs_of(const std::vector<Bug>& bugs) {
+  const fs::path file = repository_root() / "cases/fuzz-known.toml";
+  std::vector<KnownFuzzBug> out = fs::exists(file) ? load_known_fuzz_bugs(file) : std::vector<KnownFuzzBug>();
+  for (const Bug& bug : bugs)
+    for (const FuzzPredicate& predicate : bug.fuzz_predicates)
+      out.push_back(checked_predicate(bug.id, predicate));
+  return out;
+}
+
+std::set<std::string> remove_known_triggers(FuzzProgram& program, const std::vector<KnownFuzzBug>& known,
+                                            bool costly_too) {
+  std::set<std::string> out;
+  // The removal of one operation can make a later one a trigger.
+  for (size_t length = 0; length != program.operations.size();) {
+    length = program.operations.size();
+    for (const KnownFuzzBug& one : known) {
+      if (!(one.symptom.empty() || (costly_too && one.is_costly())) || !one.may_occur_in(program)) continue;
+      program = one.without_trigger(program);
+      out.insert(one.bug);
+    }
+  }
+  return out;
 }
 
 KnownFuzzBug describe_fuzz_bug(const std::string& name, const FuzzProgram& program,

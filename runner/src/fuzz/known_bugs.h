@@ -1,21 +1,22 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Recognises the findings of bugs that are already known: from cases/fuzz-known.toml, or from the same run.
+// Recognises the findings of bugs that are already known: from their records, or from the same run.
 #pragma once
 
 #include <vector>
 
 #include "base/fd.h"
+#include "bugs/bug.h"
 #include "fuzz/program.h"
 
 namespace o2lab {
 
-/// A predicate for one bug. cases/fuzz-known.toml documents the fields. In `volume` and `operations`, an
+/// A predicate for one bug. lab/docs/fuzzing.md documents the fields. In `volume` and `operations`, an
 /// element may list alternatives, as in "clone|reflink". An operation may be followed by a space and a
-/// regular expression for its settings and circumstances (fuzz/file_sketch.h).
+/// regular expression for its settings and circumstances (fuzz/file_sketch.h, fuzz/hazards.h).
 struct KnownFuzzBug {
   std::string bug;
   std::string file_system;
-  std::string symptom;
+  std::string symptom;  ///< empty: no finding matches, and every program omits the trigger
   std::string detail = {};
   std::vector<std::string> volume = {};
   std::vector<std::string> operations = {};
@@ -35,7 +36,13 @@ struct KnownFuzzBug {
 
 /// Reads a file in the format of cases/fuzz-known.toml. Throws ErrorKind::input.
 std::vector<KnownFuzzBug> load_known_fuzz_bugs(const fs::path& file);
-fs::path default_known_fuzz_bugs_file();
+/// Returns the predicates of `bugs`, and those that the user has added to cases/fuzz-known.toml.
+std::vector<KnownFuzzBug> known_fuzz_bugs_of(const std::vector<Bug>& bugs);
+
+/// Removes the triggers of the bugs without a symptom, and with `costly_too` those of crashes and hangs.
+/// Returns the bugs whose triggers the program had.
+std::set<std::string> remove_known_triggers(FuzzProgram& program, const std::vector<KnownFuzzBug>& known,
+                                            bool costly_too);
 
 /// Returns a predicate for the bug that the shrunk `program` shows with one of `symptoms`.
 KnownFuzzBug describe_fuzz_bug(const std::string& name, const FuzzProgram& program,

@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/paths.h"
 #include "base/temporary_dir.h"
+#include "fuzz/model_inode.h"
 
 namespace o2lab {
 namespace fuzz_known_bugs_test {
@@ -46,11 +47,61 @@ TEST(KnownFuzzBugs, ATriggerCanDependOnAnotherNode) {
             parse_fuzz_program(start));
 }
 
-TEST(KnownFuzzBugs, EachEntryOfTheRepositoryHasABugFolder) {
-  const std::vector<KnownFuzzBug> all = load_known_fuzz_bugs(default_known_fuzz_bugs_file());
-  EXPECT_FALSE(all.empty());
-  for (const KnownFuzzBug& known : all)
-    EXPECT_TRUE(fs::exists(repository_root() / "cases/bugs" / known.bug / "bug.toml")) << known.bug;
+TEST(KnownFuzzBugs, PredicatesMatchTheProgramOfTheirReproducer) {
+  int checked = 0;
+  for (const std::string& id : bug_ids(repository_root())) {
+    const Bug bug = load_bug(repository_root(), id, BugReferences::unchecked);
+    const std::vector<KnownFuzzBug> known = known_fuzz_bugs_of({bug});
+    const std::string script = read_file_or_empty(bug.toml_file.parent_path() / "steps.sh");
+    const size_t start = script.find("\nvolume ");
+    if (bug.fix_number.empty() || start == std::string::npos) continue;
+    const std::string text = script.substr(start, script.find("\nE", start) - start);
+    if (text.find('$') != std::string::npos) continue;
+    FuzzProgram program = parse_fuzz_program(text);
+    EXPECT_EQ(remove_known_triggers(program, known, false), std::set{id});
+    ++checked;
+  }
+  EXPECT_GT(checked, 10);
+}
+
+TEST(KnownFuzzBugs, OnlyTheOperationWithAHazardIsOmitted) {
+  const auto count_omitted = [](const char* trigger, const std::string& lines) {
+    FuzzProgram program = parse_fuzz_program("volume ocfs2 nodes=2\nnode1 write a length=8192\n" + lines);
+    const size_t length = program.operations.size();
+    const KnownFuzzBug known{.bug = "x", .file_system = "ocfs2", .symptom = "", .operations = {trigger}};
+    EXPECT_FALSE(known.matches(program, {"lost-data", ""})) << "an avoided bug excuses nothing";
+    remove_known_triggers(program, {known}, false);
+    return length - program.operations.size();
+  };
+  EXPECT_EQ(count_omitted("* gap", "node1 write a offset=8192 length=1"), 0U);
+  EXPECT_EQ(count_omitted("* gap", "node1 truncate a size=8193"), 1U);
+  EXPECT_EQ(count_omitted("* gap", "node1 unlink a keep-open=1\nnode1 truncate a size=10"), 0U);
+  EXPECT_EQ(count_omitted("* gap", "node1 unlink a\nnode1 truncate a size=10"), 1U);
+  EXPECT_EQ(count_omitted("* gap", "node1 fill\nnode1 append a length=9\nnode1 truncate a size=8193"), 1U);
+  EXPECT_EQ(count_omitted("append stale-size", "node2 append a length=1\nnode1 append a length=1"), 1U);
+  EXPECT_EQ(
+      count_omitted("append stale-size", "node2 append a length=1\nnode1 stat a\nnode1 append a length=1"),
+      0U);
+  EXPECT_EQ(count_omitted("punch crosses-eof.*shared",
+                          "node1 punch a length=9000\nnode1 reflink b source=a\n"
+                          "node1 punch a length=8192\nnode1 punch b length=9000"),
+            1U);
+}
+
+TEST(KnownFuzzBugs, WrongTimeBelongsToTheCallThatHadToSetIt) {
+  const KnownFuzzBug known =
+      known_fuzz_bugs_of({load_bug(repository_root(), "clone-time", BugReferences::unchecked)}).back();
+  const auto is_known = [&](const char* first, const char* last) {
+    ModelInode inode;
+    for (const char* call : {first, last}) inode.touch(TimeChange::must, TimeChange::must, 1000, call);
+    ObservedFile seen(std::vector<int64_t>(8));
+    seen.links = inode.links;
+    seen.permissions = inode.permissions();
+    return known.matches(parse_fuzz_program("volume ocfs2\nnode1 clone b source=a"),
+                         inode.file_mismatch(seen, 0).value());
+  };
+  EXPECT_TRUE(is_known("punch", "clone"));
+  EXPECT_FALSE(is_known("clone", "punch"));
 }
 
 TEST(KnownFuzzBugs, MistakesAreRefusedWithTheirLine) {
@@ -71,7 +122,7 @@ TEST(KnownFuzzBugs, MistakesAreRefusedWithTheirLine) {
               HasSubstr("\"pnuch\" is not an operation"));
   EXPECT_THAT(error_of("symptom = 'a'\noperations = ['punch (']"), HasSubstr("known.toml:2: "));
   EXPECT_THAT(error_of("symptom = 'a'\nvolume = 'nosparse'"), HasSubstr("volume must be a list of strings"));
-  EXPECT_THAT(error_of("symptom = 'a'\ncalls = []"), HasSubstr("calls: the keys are"));
+  EXPECT_THAT(error_of("symptom = 'a'\ncalls = []"), HasSubstr("calls: unknown key"));
 }
 
 }  // namespace fuzz_known_bugs_test

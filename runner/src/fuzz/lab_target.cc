@@ -313,8 +313,13 @@ void LabFuzzTarget::check_with_fsck(std::vector<FuzzFinding>& findings) {
   std::set<std::string> codes;
   for (const std::string& line : split_lines(result.damage))
     if (const auto match = problem.find_first(line.substr(0, 400));
-        match && codes.insert(match->groups[1]).second)
-      findings.push_back({"fsck-" + match->groups[1], match->groups[2]});
+        match && codes.insert(match->groups[1]).second) {
+      if (const auto excused = excused_fsck_codes_.find(match->groups[1]);
+          excused != excused_fsck_codes_.end())
+        excused->second();
+      else
+        findings.push_back({"fsck-" + match->groups[1], match->groups[2]});
+    }
   if (!result.damage.empty() && codes.empty())
     findings.push_back({"fsck-fails", shorten_to_end(result.damage, 600)});
   if (!result.crash_inconsistencies.empty() && !has_crashed_)

@@ -133,7 +133,7 @@ bool FuzzModel::succeeded(int required, std::initializer_list<int> allowed) {
 
 void FuzzModel::touch(ModelInode& inode, TimeChange mtime, TimeChange ctime) const {
   // The clocks of two nodes differ, and either may have been the last to set the time.
-  inode.touch(mtime, ctime, is_concurrent_ ? 0 : result_->started_ns);
+  inode.touch(mtime, ctime, is_concurrent_ ? 0 : result_->started_ns, info_of(call_.kind).name);
 }
 
 FuzzModel::InodePtr FuzzModel::new_inode() {

@@ -6,6 +6,7 @@
 
 #include <memory>
 #include <span>
+#include <utility>
 
 #include "fuzz/calls.h"
 #include "fuzz/model_inode.h"
@@ -28,6 +29,7 @@ class FuzzModel {
 
   void apply(const FuzzCall& call, const FuzzCallResult& result);
   const std::vector<FuzzFinding>& findings() const { return findings_; }
+  std::vector<FuzzFinding> take_findings() { return std::exchange(findings_, {}); }
 
  private:
   using InodePtr = std::shared_ptr<ModelInode>;

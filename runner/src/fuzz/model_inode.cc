@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "fuzz/model_inode.h"
 
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -87,11 +87,13 @@ Mismatch time_mismatch(const std::string& name, int64_t seen, ExpectedTime& expe
   expected.exact = seen;
   if (before.exact ? seen == *before.exact : seen >= before.not_before) return std::nullopt;
   const double seconds = static_cast<double>(seen - before.exact.value_or(before.not_before)) / 1e9;
+  const std::string setters =
+      before.setters.empty() ? "" : fmt::format(" (set by {})", fmt::join(before.setters, " or "));
   if (before.exact)
-    return FuzzFinding{"wrong-" + name,
-                       fmt::format("the {} has changed by {:+.3f} s without a cause", name, seconds)};
+    return FuzzFinding{"wrong-" + name, fmt::format("the {} has changed by {:+.3f} s without a cause{}", name,
+                                                    seconds, setters)};
   return FuzzFinding{"stale-" + name,
-                     fmt::format("the {} is {:.3f} s older than the last change", name, -seconds)};
+                     fmt::format("the {} is {:.3f} s older than the last change{}", name, -seconds, setters)};
 }
 
 }  // namespace
@@ -182,12 +184,16 @@ bool ModelInode::set_xattr(int node, int64_t index, std::optional<std::pair<int6
   return changes;
 }
 
-void ModelInode::touch(TimeChange mtime_change, TimeChange ctime_change, int64_t started_ns) {
+void ModelInode::touch(TimeChange mtime_change, TimeChange ctime_change, int64_t started_ns,
+                       const char* call) {
   if (mtime_change == TimeChange::must && ctime_change == TimeChange::must) times_are_known = true;
   const auto apply = [&](ExpectedTime& time, TimeChange change) {
-    if (change == TimeChange::must) time = {{}, started_ns};
-    // The time is then that of an earlier call or of this one, whose node may have a slower clock.
-    if (change == TimeChange::may) time = {{}, std::min(time.not_before, started_ns)};
+    if (change == TimeChange::none) return;
+    time.exact.reset();
+    // After `may`, the time is that of an earlier call or of this one, whose node may have a slower clock.
+    time.not_before = change == TimeChange::must ? started_ns : std::min(time.not_before, started_ns);
+    if (change == TimeChange::must && started_ns != 0) time.setters.clear();
+    time.setters.insert(call);
   };
   apply(mtime, mtime_change);
   apply(ctime, ctime_change);

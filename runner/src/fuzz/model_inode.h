@@ -50,6 +50,7 @@ enum class TimeChange { none, may, must };
 struct ExpectedTime {
   std::optional<int64_t> exact;  ///< the value that was last seen or set, until a call may have changed it
   int64_t not_before = 0;
+  std::set<std::string> setters = {};  ///< the calls that may have been the last to set the time
 };
 
 /// The `…_mismatch` methods return a finding if an observation contradicts the model.
@@ -75,7 +76,8 @@ class ModelInode {
   /// Removes the xattr if `value` is empty. Returns whether that is certainly a change.
   bool set_xattr(int node, int64_t index, std::optional<std::pair<int64_t, int64_t>> value);
   void forget_xattr(int64_t index) { unknown_xattrs_.insert(index); }
-  void touch(TimeChange mtime_change, TimeChange ctime_change, int64_t started_ns);
+  /// `started_ns` is 0 for a call that runs beside others.
+  void touch(TimeChange mtime_change, TimeChange ctime_change, int64_t started_ns, const char* call);
 
   void sync(int node, bool data_only);
   /// Records a synchronous write, which promises only its own range.

@@ -3,8 +3,11 @@
 
 #include <fstream>
 
+#include "bugs/kernel_bugs.h"
+#include "fuzz/known_bugs.h"
 #include "fuzz/lab_target.h"
 #include "fuzz/model.h"
+#include "judge/bug_effects.h"
 
 namespace o2lab {
 
@@ -44,7 +47,23 @@ FuzzReplay replay_fuzz_program(Lab& lab, const FuzzProgram& program) {
   return out;
 }
 
-void run_fuzz_program_on_mounted_volume(Lab& lab, const FuzzProgram& program) {
+bool excuse_known_wrong_time(Lab& lab, const FuzzProgram& program, const FuzzFinding& finding) {
+  if (!finding.symptom.ends_with("time")) return false;
+  // The written programs keep clear of the bugs that no kernel has fixed.
+  std::vector<Bug> bugs = possible_bugs_of(lab);
+  std::erase_if(bugs, [](const Bug& bug) { return bug.is_unfixed; });
+  for (const KnownFuzzBug& known : known_fuzz_bugs_of(bugs)) {
+    if (!known.matches(program, finding)) continue;
+    lab.record().note_known_bug(known.bug, bug_effect::kExcused);
+    return true;
+  }
+  return false;
+}
+
+void run_fuzz_program_on_mounted_volume(Lab& lab, FuzzProgram program) {
+  const std::vector<KnownFuzzBug> known = known_fuzz_bugs_of(possible_bugs_of(lab));
+  for (const std::string& bug : remove_known_triggers(program, known, false))
+    lab.record().note_known_bug(bug, bug_effect::kAvoided);
   const fs::path& dir = lab.cluster().plan().log_dir;
   write_file(dir / "program.txt", text_of(program));
   std::ofstream log(dir / "calls.log");
@@ -65,9 +84,9 @@ void run_fuzz_program_on_mounted_volume(Lab& lab, const FuzzProgram& program) {
       const FuzzCall& call = calls[done++];
       log << trace_line(call.operation, &result);
       model.apply(call, result);
-      if (!model.findings().empty())
-        return lab.fail_with_data_corruption(model.findings().front().text() +
-                                             recent_changes(calls.first(done)));
+      for (const FuzzFinding& finding : model.take_findings())
+        if (!excuse_known_wrong_time(lab, program, finding))
+          return lab.fail_with_data_corruption(finding.text() + recent_changes(calls.first(done)));
     }
   }
   lab.record().add_metric("fuzz_calls", static_cast<double>(calls.size()));

@@ -19,6 +19,11 @@ FuzzReplay replay_fuzz_program(Lab& lab, const FuzzProgram& program);
 /// Runs the program on volume 0, which all nodes have mounted, with any stack and storage. The first finding
 /// fails the case and ends the program. The audits after the case check the volume. The program must not
 /// mount, crash or fill the volume.
-void run_fuzz_program_on_mounted_volume(Lab& lab, const FuzzProgram& program);
+/// The operations that trigger a known bug of the kernel are omitted.
+void run_fuzz_program_on_mounted_volume(Lab& lab, FuzzProgram program);
+
+/// Returns whether the finding is a wrong mtime or ctime that a known bug of the kernel explains, and records
+/// that bug. A wrong time does not affect the rest of a program.
+bool excuse_known_wrong_time(Lab& lab, const FuzzProgram& program, const FuzzFinding& finding);
 
 }  // namespace o2lab

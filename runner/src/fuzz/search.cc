@@ -187,13 +187,8 @@ class FuzzSearch {
     return count;
   }
 
-  void remove_costly_triggers(FuzzProgram& program) {
-    std::set<std::string> avoided;
-    for (const KnownFuzzBug& known : job_.known) {
-      if (!known.is_costly() || !known.may_occur_in(program)) continue;
-      program = known.without_trigger(program);
-      avoided.insert(known.bug);
-    }
+  void remove_triggers(FuzzProgram& program, bool costly_too) {
+    const std::set<std::string> avoided = remove_known_triggers(program, job_.known, costly_too);
     for (const std::string& bug : avoided) ++job_.counters.avoided[bug];
     if (!avoided.empty()) ++job_.counters.steered_programs;
   }
@@ -202,7 +197,7 @@ class FuzzSearch {
     FuzzProgram program{volume, draw_fuzz_program(random, volume, mix)};
     // A known crash would otherwise take most of the time. Some programs keep its trigger, which other bugs
     // may need too.
-    if (!random.one_in(8) || options_.always_avoids_known_crashes) remove_costly_triggers(program);
+    remove_triggers(program, !random.one_in(8) || options_.always_avoids_known_crashes);
     const std::vector<FuzzFinding> findings = runner_.run(program);
     if (runner_.is_mounted()) ++job_.counters.programs;
     triage(program, findings);
@@ -264,6 +259,15 @@ class FuzzSearch {
     return std::nullopt;
   }
 
+  /// The shrinker would follow the known bug that such a candidate triggers, and lose the new one.
+  bool has_avoided_trigger(const FuzzProgram& candidate) const {
+    return std::ranges::any_of(split_into_parts(candidate.operations),
+                               [&](const std::vector<FuzzOperation>& part) {
+                                 FuzzProgram program{candidate.volume, part};
+                                 return !remove_known_triggers(program, job_.known, false).empty();
+                               });
+  }
+
   static std::string outcome_key(const FuzzProgram& candidate, Isolation isolation, int attempt) {
     return sha256_of(fmt::format("{} {} {}", isolation == Isolation::new_volume, attempt, text_of(candidate)))
         .substr(0, 16);
@@ -289,7 +293,8 @@ class FuzzSearch {
       if (!known.matches(suspect.program, suspect.finding)) continue;
       if (!known.operations.empty() && has_trigger_test(suspect) &&
           !known.is_failure_of_trigger(suspect.finding)) {
-        const FuzzProgram reduced = known.without_trigger(suspect.program);
+        FuzzProgram reduced = known.without_trigger(suspect.program);
+        remove_known_triggers(reduced, job_.known, false);
         if (const auto others = try_without_trigger(suspect, reduced); !others.empty()) {
           suspect.program = reduced;
           suspect.finding = others.front();
@@ -317,7 +322,8 @@ class FuzzSearch {
     if (first < 0) return std::nullopt;
     is_reducing_ = true;
     const FuzzProgram smallest = shrink_fuzz_program(program, [&](const FuzzProgram& candidate) {
-      return failing_attempt(candidate, isolation, first == 0 && !needs_tick ? 1 : kMaxAttempts) >= 0;
+      return !has_avoided_trigger(candidate) &&
+             failing_attempt(candidate, isolation, first == 0 && !needs_tick ? 1 : kMaxAttempts) >= 0;
     });
     is_reducing_ = false;
     const int last = failing_attempt(smallest, Isolation::new_volume, (needs_tick ? 4 : 1) * kMaxAttempts);

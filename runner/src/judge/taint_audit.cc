@@ -2,6 +2,8 @@
 // Detects kernel reports that did not reach the console. The lab learns of a WARN or an Oops from the
 // console, which a suite or a script can silence (`dmesg -n 1`). The kernel's taint flags cannot be reset, so
 // they reveal such a report.
+#include "judge/taint_audit.h"
+
 #include <algorithm>
 
 #include "base/shell_words.h"
@@ -26,15 +28,6 @@ bool warned_only_about_dlm_memcpy(Node& node) {
       .ok();
 }
 
-std::string read_error_taint_flags(Node& node) {
-  const std::string text = node.sh("cat /proc/sys/kernel/tainted");
-  const uint64_t bits = std::strtoull(text.c_str(), nullptr, 10);
-  std::string out;
-  for (const auto& [bit, letter] : kFaultTaints)
-    if ((bits >> bit & 1U) != 0) out += letter;
-  return out == "W" && warned_only_about_dlm_memcpy(node) ? "" : out;
-}
-
 /// Returns true if the node's console has shown a kernel error report since the node was powered on. Waits
 /// for a report that may not have reached the host yet.
 bool console_showed_kernel_report(AuditContext& context, Node& node) try {
@@ -57,6 +50,15 @@ bool console_showed_kernel_report(AuditContext& context, Node& node) try {
 }
 
 }  // namespace
+
+std::string read_error_taint_flags(Node& node) {
+  const std::string text = node.sh("cat /proc/sys/kernel/tainted");
+  const uint64_t bits = std::strtoull(text.c_str(), nullptr, 10);
+  std::string out;
+  for (const auto& [bit, letter] : kFaultTaints)
+    if ((bits >> bit & 1U) != 0) out += letter;
+  return out == "W" && warned_only_about_dlm_memcpy(node) ? "" : out;
+}
 
 void audit_taint(AuditContext& context, AuditResult& result) {
   const std::vector<Node*> nodes = context.cluster->running_nodes();

@@ -10,6 +10,7 @@
 
 #include "base/strings.h"
 #include "judge/failure_signature.h"
+#include "report/known_bug_text.h"
 #include "report/legs.h"
 #include "report/outcome.h"
 #include "report/repetitions.h"
@@ -145,6 +146,18 @@ void add_warnings(SummaryPrinter& out, const std::vector<CaseResult>& cases) {
     }
 }
 
+/// A long list of excused bugs would bury the failures, so it is only counted.
+void add_known_failures(SummaryPrinter& out, const std::vector<CaseResult>& cases) {
+  constexpr int kMaxListed = 3;
+  const bool lists_all = count_results(cases).expected_failures <= kMaxListed;
+  for (const CaseResult& c : cases)
+    if (c.failed_as_expected() && (lists_all || c.known_bugs.empty()))
+      out.line("expected", fmt::format("{}: {}", display_name(c), to_truncated_line(c.expected, 160)));
+  if (const std::string text = known_bugs_summary(cases); !text.empty())
+    out.line("known", text + "; the HTML report names them");
+  if (const std::string text = gone_bugs_summary(cases); !text.empty()) out.line("gone", text);
+}
+
 void add_costs(SummaryPrinter& out, const RunResult& run) {
   std::map<std::string, std::vector<MetricValues>> runs_by_name;
   for (const CaseResult& c : run.cases)
@@ -181,9 +194,7 @@ std::string console_summary(const RunResult& run, const fs::path& run_dir, bool 
       out.line("retried", fmt::format("{}: {}", display_name(c), to_truncated_line(reason, 120)));
   add_warnings(out, run.cases);
   add_failures(out, run, run_dir);
-  for (const CaseResult& c : run.cases)
-    if (c.failed_as_expected())
-      out.line("expected", fmt::format("{}: {}", display_name(c), to_truncated_line(c.expected, 160)));
+  add_known_failures(out, run.cases);
   const std::vector<std::string> repetitions = repeated_case_summary_lines(run);
   for (const std::string& line : repetitions) out.line(&line == &repetitions.front() ? "rate" : "", line);
   if (n.failed > 0 && !run.command.empty()) out.line("repeat", run.command);

@@ -11,6 +11,7 @@
 #include "report/case_bounds.h"
 #include "report/case_summary.h"
 #include "report/html_timeline.h"
+#include "report/known_bug_text.h"
 #include "report/svg.h"
 #include "report/text.h"
 #include "suite/test_result.h"
@@ -139,6 +140,8 @@ std::string messages_html(const CaseResult& c) {
   for (const Finding& warning : c.warnings)
     out += "<div class=\"message\"><pre>Warning: " + escape_html(strip_terminal_escapes(warning.text)) +
            "</pre></div>\n";
+  for (const std::string& line : known_bug_lines(c))
+    out += "<p class=\"soft\">" + escape_html(line) + "</p>\n";
   for (const std::string& reason : c.retry_reasons)
     out += "<p class=\"soft\">An earlier attempt was discarded: " + escape_html(reason) + "</p>\n";
   return out;

@@ -9,6 +9,7 @@
 #include <pugixml.hpp>
 #include <sstream>
 
+#include "report/known_bug_text.h"
 #include "report/legs.h"
 #include "report/outcome.h"
 #include "report/summary_line.h"
@@ -71,6 +72,7 @@ std::string output_text(const CaseResult& c, const fs::path& attachment_dir) {
   std::string out;
   if (c.failed_as_expected()) out += failure_text(c);
   for (const Finding& warning : c.warnings) out += fmt::format("warning: {}\n", warning.text);
+  for (const std::string& line : known_bug_lines(c)) out += line + "\n";
   for (const std::string& reason : c.retry_reasons) out += fmt::format("attempt discarded: {}\n", reason);
   for (const Artefact& a : c.artefacts) out += fmt::format("{}: {}\n", a.label, a.path);
   if (c.failed())

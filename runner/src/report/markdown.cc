@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <map>
 
+#include "report/known_bug_text.h"
 #include "report/legs.h"
 #include "report/outcome.h"
 #include "report/setup_text.h"
@@ -47,7 +48,9 @@ std::vector<std::string> markdown_setup_items(const RunResult& run) {
 }  // namespace
 
 std::string markdown_summary(const RunResult& run) {
-  std::vector<std::string> problems, failed, expected, skipped;
+  std::vector<std::string> problems, failed, expected, known, skipped;
+  for (const std::string& line : {known_bugs_summary(run.cases), gone_bugs_summary(run.cases)})
+    if (!line.empty()) known.push_back(markdown_code(line));
   for (const std::string& problem : run_level_failures(run)) problems.push_back(markdown_code(problem));
   std::map<std::string, int> skips_by_reason;
   for (const CaseResult& one : run.cases) {
@@ -61,8 +64,8 @@ std::string markdown_summary(const RunResult& run) {
   return fmt::format("## o2lab: {}{}\n", summary_line(count_results(run.cases)),
                      run.unfinished.empty() ? "" : "; the run did not finish") +
          markdown_list("Problems", problems) + markdown_list("Failed", failed) +
-         markdown_list("Failed as expected", expected) + markdown_list("Skipped", skipped) +
-         markdown_list("Set-up", markdown_setup_items(run));
+         markdown_list("Failed as expected", expected) + markdown_list("Known bugs", known) +
+         markdown_list("Skipped", skipped) + markdown_list("Set-up", markdown_setup_items(run));
 }
 
 }  // namespace o2lab

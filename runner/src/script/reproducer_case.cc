@@ -9,6 +9,7 @@
 #include "base/strings.h"
 #include "caseapi/lab.h"
 #include "judge/case_skip.h"
+#include "judge/taint_audit.h"
 #include "kernel/kernel_builder.h"
 #include "reproducer/reproducer_file.h"
 #include "reproducer/reproducer_program.h"
@@ -196,7 +197,8 @@ void run_reproducer(Lab& lab) {
       run_reproducer_step(lab, "stop the program and unmount its images", reproducer_script::finish()));
 
   lab.record().set_step("");
-  if (activity.tainted_kernel) return fail_by_kernel_taint(lab);
+  if (activity.tainted_kernel && !read_error_taint_flags(lab.node(1)).empty())
+    return fail_by_kernel_taint(lab);
   require_reproducer_activity(lab, activity, ending);
   if (status && status->ok()) return;
   // An endless loop is the usual form of a reproducer, but a hang looks the same. So the limit only warns.

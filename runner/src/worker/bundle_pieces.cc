@@ -12,6 +12,7 @@
 #include "base/strings.h"
 #include "base/user_text.h"
 #include "base/valid_text.h"
+#include "bugs/kernel_bugs.h"
 #include "caseapi/case_library.h"
 #include "caseapi/case_spec.h"
 #include "console/stack_lines.h"
@@ -65,6 +66,7 @@ class BundleContents {
     for (const auto& [node, kernel] : source_.kernels) kernels.insert(kernel);
     for (const KernelBuild* one : kernels) kernel(*one);
     for (const KernelBuild* one : kernels) patches(*one);
+    for (const KernelBuild* one : kernels) add_known_bugs(*one);
     for (const ImageBuild* image : source_.images)
       for (const char* name : {"image.json", "root.erofs"})
         file(fmt::format("build/image/{}/{}", image->flavour, name), image->dir / name);
@@ -89,6 +91,12 @@ class BundleContents {
   }
   void add_missing(const std::string& name, const std::string& reason) {
     out_.push_back({name, {}, {}, reason, 0644});
+  }
+
+  /// The known bugs decide which steps a case omits.
+  void add_known_bugs(const KernelBuild& build) {
+    for (const Bug& bug : bugs_of_kernel(build, source_.repository).possible)
+      add_once(fmt::format("cases/bugs/{}/bug.toml", bug.id), bug.toml_file);
   }
 
   void add_program() {

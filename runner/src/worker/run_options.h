@@ -42,9 +42,10 @@ struct RunOptions {
   std::string run_id;                ///< ID of the run that this worker joins; empty: start a new run
   int lab_number_in_run = 0;         ///< number of this lab in the run, from 1
   int max_bundles = 3;               ///< maximum number of failures in the run that get a bundle
-  /// Returns true if cases/expected.toml expects this failure, in which case no bundle is written. May be
-  /// empty.
-  std::function<bool(const CaseResult&)> is_expected_failure;
+  /// Returns true if this failure is expected, in which case no bundle is written. May be empty.
+  std::function<bool(const CaseResult&, const fs::path& run_dir)> is_expected_failure;
+  /// Returns the ID of the known race that has ended an attempt, or an empty string. May be empty.
+  std::function<std::string(const CaseResult&, const fs::path& run_dir)> find_known_race;
   std::function<void()> on_keep;  ///< called when --keep holds a failed case for inspection
 };
 

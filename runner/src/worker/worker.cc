@@ -12,7 +12,9 @@
 #include "base/every_second.h"
 #include "base/supervisor.h"
 #include "base/valid_text.h"
+#include "bugs/kernel_bugs.h"
 #include "cluster/requirements_text.h"
+#include "judge/bug_effects.h"
 #include "judge/clock_lag.h"
 #include "judge/failure_signature.h"
 #include "kernel/kernel_ref.h"
@@ -168,16 +170,20 @@ CaseResult Worker::run_attempt(const RegisteredCase& test_case, const Trial& tri
 CaseResult Worker::run(const RegisteredCase& requested, const Trial& trial) {
   const RunOptions& options = lab_.options();
   const RegisteredCase test_case = case_with_trial_overrides(requested, trial);
+  if (modules_to_swap_in_) omit_steps_as_on(std::nullopt);
   modules_to_swap_in_.reset();
   if (trial.prefix >= 0)
     modules_to_swap_in_ =
         load_module_prefixes(KernelRef(trial.kernel).dir(options.repository), "run the command again")
             .at(static_cast<size_t>(trial.prefix));
+  if (modules_to_swap_in_)
+    omit_steps_as_on(read_kernel(modules_to_swap_in_->dir, modules_to_swap_in_->flavour, "build it again"));
   if (trial.boots) module_swap_source_.power_off();
   CaseResult result;
   std::vector<std::string> retry_reasons;
   std::vector<Finding> retried_findings;
   std::vector<CaseKernelReport> retried_reports;
+  std::vector<std::string> races;
   fs::path case_dir;
   const BusyScope at_work;
   const HostClock::time_point began = HostClock::now();
@@ -190,7 +196,9 @@ CaseResult Worker::run(const RegisteredCase& requested, const Trial& trial) {
     result.retry_reasons = retry_reasons;
     result.retried_findings = retried_findings;
     result.retried_reports = retried_reports;
-    const std::string reason = reason_to_retry(result, number == 1);
+    for (const std::string& id : races) result.known_bugs[id] = bug_effect::kRetried;
+    std::string reason = reason_to_retry_after_race(result, races);
+    if (reason.empty()) reason = reason_to_retry(result, number == 1 + std::ssize(races));
     if (reason.empty()) break;
     retry_reasons.push_back(reason);
     retried_findings.insert(retried_findings.end(), result.messages.begin(), result.messages.end());
@@ -202,12 +210,22 @@ CaseResult Worker::run(const RegisteredCase& requested, const Trial& trial) {
   const size_t ended = lab_.events().position();
   if (const auto schedule = evidence_.record.schedule())
     save_and_shrink_schedule(test_case, trial, case_dir, *schedule, result);
-  const bool known = trial.known_red || (options.is_expected_failure && options.is_expected_failure(result));
+  const bool known =
+      trial.known_red || (options.is_expected_failure && options.is_expected_failure(result, lab_.run_dir()));
   if (result.failed() && !lab_.interrupted() && !known)
     write_case_bundle(test_case, case_dir, begun, ended, result);
   else
     bundle_.discard_collected_files();
   return result;
+}
+
+std::string Worker::reason_to_retry_after_race(const CaseResult& result, std::vector<std::string>& races) {
+  constexpr size_t kMaxRetries = 2;
+  if (!lab_.options().find_known_race || races.size() == kMaxRetries || !can_continue()) return {};
+  const std::string id = lab_.options().find_known_race(result, lab_.run_dir());
+  if (id.empty()) return {};
+  races.push_back(id);
+  return fmt::format("the known race {}: {}", id, result.reason());
 }
 
 std::string Worker::reason_to_retry(const CaseResult& result, bool first) {

@@ -49,6 +49,8 @@ class Worker {
   /// Returns why the last attempt does not count and must be repeated; empty if it counts. If the lab clock
   /// may have caused the failure, the next attempt uses a slower one.
   std::string reason_to_retry(const CaseResult& result, bool first);
+  /// Returns a reason if a known race has ended the attempt, and adds the ID of its bug to `races`.
+  std::string reason_to_retry_after_race(const CaseResult& result, std::vector<std::string>& races);
   /// Writes the fault schedule to the case directory. If the case failed, also reruns it with fewer faults,
   /// writes the smallest schedule that still fails, and reports that schedule in `result`.
   void save_and_shrink_schedule(const RegisteredCase& test_case, const Trial& trial, const fs::path& case_dir,

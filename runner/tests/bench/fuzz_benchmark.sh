@@ -77,7 +77,7 @@ print_table() {
 }
 
 search_unpatched() {
-  fuzz "$results/unpatched" --kernel stock@none --time "${1:-1h}"
+  fuzz "$results/unpatched" --kernel stock@none --known-bugs strict --time "${1:-1h}"
   print_table "$results/unpatched/latest"
   echo "operations per CPU second:       $(($(jq .counters.calls "$results/unpatched/latest/fuzz.json") / cpu)) in $cpu s"
 }

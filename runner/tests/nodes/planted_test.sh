@@ -2,7 +2,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Runs cases on kernels with an injected defect (kernel-config/planted/). Each defect must make its case fail, and both the
 # verdict and the HTML report must describe the defect. Takes about a minute per defect. KEEP=1 keeps the run directories.
-# Usage: O2LAB=build/o2lab runner/tests/nodes/planted_test.sh [--list | --cases | DEFECT…]      --cases lists each defect with its case
+# Usage: O2LAB=build/o2lab runner/tests/nodes/planted_test.sh [--list | --cases | --sample N | [none-]DEFECT…]
+#   --cases      lists each defect with its case
+#   none-DEFECT  plants the defect in the unpatched source, where known bugs must not hide it
+#   --sample N   lists N of the defects that apply to the unpatched source, as none-DEFECT. SEED chooses them (default: 1)
 set -euo pipefail
 
 # shellcheck source=runner/tests/lib/lib.sh
@@ -68,8 +71,19 @@ gfs2-journal-forgotten Workload.KillOfOneOfThree/dlm_gfs2: the journals of slots
 gfs2-stale-pages Workload.QuietRunIsConsistent/dlm_gfs2: stale read|lost acknowledged write
 '
 
+# These defects change lines that the lab's patches add or change.
+needs_lab_patches=' fence-late down-late fs-cow-hole-end fs-own-slot '
+
+list_unpatched() { awk -v others="$needs_lab_patches" 'NF && !index(others, " " $1 " ") { print "none-" $1 }' <<<"$wanted"; }
+
+list_sample() { # N
+  local defect
+  for defect in $(list_unpatched); do echo "$(sha256sum <<<"${SEED:-1} $defect") $defect"; done | LC_ALL=C sort | awk -v n="$1" 'NR <= n { print $3 }'
+}
+
 case ${1:-} in
-  --list) awk 'NF { print $1 }' <<<"$wanted" && exit ;;
+  --sample) list_sample "${2:?give the number of defects}" && exit ;;
+  --list) awk 'NF { print $1 }' <<<"$wanted" && list_unpatched && exit ;;
   --cases) awk -F '[ :]' 'NF { print $1, $2 }' <<<"$wanted" && exit ;;
 esac
 
@@ -85,9 +99,11 @@ html_report_contains() {
 isolation=$tmp/isolation.json
 printf '{"seed":1,"nodes":3,"rounds":[{"lead_ms":1000,"blow":"isolation","victim":3}]}\n' >"$isolation"
 
-while read -r defect rest; do
-  [[ -n $defect ]] || continue
-  (($# == 0)) || [[ " $* " == *" $defect "* ]] || continue
+defects=("$@")
+(($#)) || mapfile -t defects < <(awk 'NF { print $1 }' <<<"$wanted")
+for defect in "${defects[@]}"; do
+  rest=$(awk -v name="${defect#none-}" '$1 == name { print substr($0, length($1) + 2) }' <<<"$wanted")
+  [[ -n $rest ]] || { not_ok "$defect exists" 'see --list'; continue; }
   name=${rest%%: *} text=${rest#*: }
   "$repository/kernel-config/variant.sh" "stock@$defect" >"$tmp/build-$defect" 2>&1 || { not_ok "$defect builds" "$(tail -n 5 "$tmp/build-$defect")"; continue; }
   code=0 options=()
@@ -98,9 +114,10 @@ while read -r defect rest; do
   check "$defect makes $name fail" test "$code" = 1
   verdict=$(case_dir "$tmp/results-$defect/latest" "$name")/verdict.json
   check "$defect: the verdict matches: $text" grep -qE "$text" "$verdict"
+  jq -r '.messages[].text' "$verdict" | sed "s/^/# $defect: /"
+  command -v chromium >/dev/null || { skip "$defect: the HTML report describes it" 'needs chromium'; continue; }
   check "$defect: the HTML report describes it" html_report_contains "$tmp/results-$defect/latest" "$text"
   measure_layout "$tmp/results-$defect/latest/index.html" >"$tmp/layout.json" || true
   check_layout "$defect: nothing in the HTML report is clipped" "$tmp/layout.json" '.clipped == []'
-  jq -r '.messages[].text' "$verdict" | sed "s/^/# $defect: /"
-done <<<"$wanted"
+done
 summary

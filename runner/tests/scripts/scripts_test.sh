@@ -102,12 +102,13 @@ check 'first_run_bench.sh: exits with 1 after a failed run, and leaves no clone'
 
 check 'o2lab cp: every image has an sftp server' test -z "$(grep -Lx openssh-sftp-server "$repository"/images/*.packages)"
 
+export O2LAB
 check 'lab/docs/bugs.md is current' "$repository/cases/bugs/write-list.sh" --check
 mkdir -p "$tmp/tree/cases/bugs/added" "$tmp/tree/lab/docs"
 ln -s "$repository/kernel-config" "$tmp/tree/"
 cp "$repository/cases/bugs/write-list.sh" "$tmp/tree/cases/bugs"
-echo 'added | 6.12' >"$tmp/tree/cases/bugs/tested-kernels"
-printf '%s\n' 'title = "O_A|O_B <b>"' 'kernels = ["stock"]' '[bad]' 'without = ["0001"]' >"$tmp/tree/cases/bugs/added/bug.toml"
+printf '%s\n' 'title = "O_A|O_B <b>"' 'source = []' 'case = "Bug.Added"' 'kernels = ["stock"]' 'symptom.verdict = "v"' 'bad = { without = ["0001"] }' \
+  'expect = { rate = 1, one_run = "1 s" }' 'status.seen_on = ["6.12"]' >"$tmp/tree/cases/bugs/added/bug.toml"
 check 'write-list.sh: notices a bug that is not listed' grep -q 'run make bug-list' <("$tmp/tree/cases/bugs/write-list.sh" --check 2>&1)
 "$tmp/tree/cases/bugs/write-list.sh"
 # shellcheck disable=SC2016 # Markdown

@@ -6,6 +6,7 @@
 
 #include "bugs/bug.h"
 #include "cli/cases_option.h"
+#include "cli/known_bugs_option.h"
 #include "commands/bisect/bisect.h"
 #include "commands/bisect/bisect_step_strategy.h"
 
@@ -68,6 +69,7 @@ static void add_bisect_options(Args& args, BisectOptions& options) {
       .needs(step)
       .in_range(0.001, 1.0)
       .shows_default();
+  add_known_bugs_option(args);
   args.set_help_footer(
       R"(The search is Bayesian, so it also finds intermittent failures. A failure means that the culprit is at or
 before the tested step (without --background, one failure proves it). A pass makes a later culprit more

@@ -8,6 +8,7 @@
 #include "campaign/fuzz_strategy.h"
 #include "cli/command.h"
 #include "cli/duration_option.h"
+#include "cli/known_bugs_option.h"
 #include "cli/prepare_run.h"
 #include "kernel/kernel_ref.h"
 #include "run/kernel_choice.h"
@@ -57,8 +58,8 @@ std::string reference_kernel_for(const FuzzArguments& arguments) {
 
 int run_fuzz(const FuzzArguments& arguments, FuzzState state, const StopFd& stop) {
   const RunOptions& run = arguments.run;
-  std::vector<KnownFuzzBug> known = load_known_fuzz_bugs(
-      arguments.known_file.empty() ? default_known_fuzz_bugs_file() : arguments.known_file);
+  std::vector<KnownFuzzBug> known;
+  if (!arguments.known_file.empty()) known = load_known_fuzz_bugs(arguments.known_file);
   const std::string& stack = file_system_named(state.settings.file_system).default_stack;
   const std::string image = stack.empty() ? "default" : stack_named(stack).image;
   prepare_run(run, stop, image);
@@ -66,9 +67,12 @@ int run_fuzz(const FuzzArguments& arguments, FuzzState state, const StopFd& stop
   const std::string reference = state.settings.reference;
   ensure_kernel_built(run.repository, run.flavour, stop, stdout);
   if (!reference.empty()) ensure_kernel_built(run.repository, reference, stop, stdout);
-  FuzzStrategy strategy(
-      run, std::move(state),
-      {std::move(known), load_kernel(run.repository, run.flavour), reference, stdout, arguments.until_fail});
+  const KernelBuild kernel = load_kernel(run.repository, run.flavour);
+  require_all_fixes(state.settings.is_strict);
+  if (arguments.known_file.empty())
+    known = known_fuzz_bugs_of(bugs_of_kernel(kernel, run.repository).possible);
+  FuzzStrategy strategy(run, std::move(state),
+                        {std::move(known), kernel, reference, stdout, arguments.until_fail});
   return run_fuzz_strategy(strategy, run, arguments.jobs, stop);
 }
 
@@ -95,9 +99,11 @@ int fuzz_command(Args& args) {
       .in_range(2, kMaxFuzzNodes)
       .shows_default();
   args.add("--seed", run.seed, "Seed of the volumes and programs. Default: derived from the clock");
-  args.add("--known", arguments.known_file,
-           "File that lists the known bugs. Default: cases/fuzz-known.toml, which documents the format")
+  args.add(
+          "--known", arguments.known_file,
+          "File that lists the known bugs, in the format of cases/fuzz-known.toml. Default: that file, and the bugs in cases/bugs")
       .existing_file();
+  add_known_bugs_option(args).excludes(args.declared_option("--known"));
   const Args::Option resume =
       args.add("--resume", arguments.resume_dir,
                "Continue the run in this directory, in a new run directory. --time sets a new total time")
@@ -131,6 +137,7 @@ Exit: 0 no findings but those of known bugs, 1 a new finding, 3 host error, 4 no
     state.settings = {
         arguments.file_system, run.flavour,    reference_kernel_for(arguments), run.seed, 600, shard.index,
         shard.total,           arguments.nodes};
+  if (are_all_fixes_required()) state.settings.is_strict = true;
   if (arguments.time) state.settings.seconds = to_seconds(*arguments.time);
   if (resume.was_given() && state.elapsed_seconds >= state.settings.seconds && state.suspects.empty() &&
       state.bugs.empty())

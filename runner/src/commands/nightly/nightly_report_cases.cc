@@ -95,6 +95,13 @@ void mark_as_new_failure(NightlyCase& nightly_case, const char* explanation) {
   nightly_case.explanation = explanation;
 }
 
+/// The passes of a reproducer show that the kernel had a fix, even one that the lab does not recognise.
+bool has_known_bug_returned(const NightlyCase& nightly_case) {
+  constexpr int kMinPasses = 3;
+  return nightly_case.key.name.starts_with("Bug.") && nightly_case.earlier_failure_rate.failed == 0 &&
+         nightly_case.earlier_failure_rate.ran >= kMinPasses;
+}
+
 void classify_failing_case(NightlyCase& nightly_case, double significance_level) {
   const size_t first_tonight = first_latest_nightly_run_index(nightly_case.run_failure_rates);
   if (nightly_case.earlier_failure_rate.failed == 0) {
@@ -285,6 +292,8 @@ std::vector<NightlyCase> classify_cases(const std::vector<StoredCase>& tonight,
     if (c.latest_failure_rate.failed == 0) {
       classify_infrastructure_errors(c, results);
       if (c.status == CaseStatus::passes) classify_passing_case(c, significance_level);
+    } else if (as_expected && has_known_bug_returned(c)) {
+      mark_as_new_failure(c, "this known bug has not reproduced in any earlier run");
     } else if (as_expected) {
       c.status = CaseStatus::known_failure;
       c.explanation = text_of(c.latest_failure_rate);

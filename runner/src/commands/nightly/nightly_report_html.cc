@@ -298,7 +298,8 @@ std::string nightly_report_html(const NightlyReport& nightly, const RunFileLinks
   out += section(
       CaseStatus::flaky, "Flaky",
       "These cases pass and fail without a pattern that a kernel change would explain. Brackets show the 95 % Wilson interval of the failure rate.");
-  out += section(CaseStatus::known_failure, "Failing as expected", "Known failures in cases/expected.toml.");
+  out +=
+      section(CaseStatus::known_failure, "Failing as expected", "Known bugs, and entries of expected.toml.");
   out += duration_changes_html(nightly.duration_changes.faster, links, nightly.duration_changes, "Faster");
   out += missing_cases_html(nightly, links);
   if (nightly.duration_changes.num_with_too_few_samples > 0)

@@ -97,6 +97,12 @@ TEST(NightlyReport, ExpectedFailureIsKnown) {
   EXPECT_FALSE(history.build_report().has_anything_new());
 }
 
+TEST(NightlyReport, KnownBugThatNeverReproducedBeforeIsNew) {
+  NightlyHistory history;
+  history.add_verdicts("Bug.B", "ppp").add_result("Bug.B", 3, 'F').expected_failure_reason = "a known bug";
+  EXPECT_EQ(history.build_report().cases.at(0).status, CaseStatus::new_failure);
+}
+
 TEST(NightlyReport, UnexpectedFailureAfterAnExpectedOneIsNew) {
   NightlyHistory history;
   history.add_verdicts("A.B", "ppp").add_result("A.B", 3, 'F').expected_failure_reason = "reason (link)";

@@ -7,10 +7,13 @@
 
 #include "base/error.h"
 #include "base/installed.h"
+#include "base/valid_text.h"
 #include "bugs/bug_kernel.h"
+#include "bugs/kernel_bugs.h"
 #include "cli/case_requirements.h"
 #include "cli/command.h"
 #include "cli/prepare_run.h"
+#include "commands/repro/bugs_json.h"
 #include "commands/repro/repro_bundle.h"
 #include "commands/repro/repro_each.h"
 #include "commands/repro/repro_strategy.h"
@@ -32,6 +35,7 @@ struct ReproOptions {
   std::vector<std::string> patterns;  ///< IDs of bugs and paths of reproducers, or the path of one bundle
   RunOptions run = default_run_options();
   bool all = false;
+  bool json = false;
   bool both = false;  ///< also run the kernel without the bug
   /// --kernel: the flavour to run on; if empty, the first one that bug.toml names
   std::string bug_kernel = has_kernel_config_variable() ? "custom" : "";
@@ -187,6 +191,7 @@ static int run_repro(const ReproOptions& options, const StopFd& stop) {
   if (wanted.empty())
     fail(ErrorKind::input, "--kernel {}: no bug in cases/bugs reproduces on this kernel", options.bug_kernel);
   prepare_host(options.run, stop);
+  require_all_fixes();  // the case must not omit the step that shows its bug
   return reproduce_each_bug(
       wanted, [&](const Bug& bug) { return reproduce_bug(options, bug, stop); },
       [&] { return stop.raised(); }, stdout);
@@ -213,6 +218,9 @@ int repro_command(Args& args) {
            "Write a reproducer archive (bundle.tar.zst) for at most N failures of each bug")
       .in_range(0, 1000)
       .shows_default();
+  const Args::Option json = args.add_flag("--json", options.json, "Run nothing, and print the bugs as JSON");
+  for (const char* other : {"--all", "--both", "--kernel", "--repeat"})
+    json.excludes(args.declared_option(other));
   add_host_options(args, options.run);
   args.add("--seed", options.run.seed, "Random seed; default: from the clock");
   args.set_help_footer(
@@ -232,6 +240,10 @@ Exit: 0 reproduced (with --both, the good kernel also passed often enough), 1 no
   o2lab repro results/latest/cases/Suite.Name/bundle.tar.zst
   o2lab repro --all --kernel debug     run all bugs of that flavour and print a table)");
   if (!args.parse()) return 0;
+  if (options.json) {
+    fmt::print("{}\n", json_text(bugs_as_json(options.run.repository, options.patterns), 2));
+    return 0;
+  }
   load_cases();
   normalize_run_options(options.run, args.command_line());
   return run_supervised([&](const StopFd& stop) { return run_repro(options, stop); });

@@ -20,16 +20,6 @@ std::optional<KernelBuild> kernel_if_built(const fs::path& repository, const std
   }
 }
 
-std::string package_version_in_images(const fs::path& repository, const std::string& package) {
-  for (const char* image : {"default", "stack", "suite"}) {
-    if (!image_is_built(repository, image)) continue;
-    const nlohmann::json packages =
-        load_image(repository, image).info.value("packages", nlohmann::json::object());
-    if (packages.contains(package)) return packages.at(package);
-  }
-  return {};
-}
-
 ExpectedFailures load_expected_failures_file(const RunArguments& options) {
   const fs::path& repository = options.run.repository;
   const fs::path file =
@@ -46,42 +36,7 @@ ExpectedFailures load_expected_failures_file(const RunArguments& options) {
       [repository](const std::string& package) { return package_version_in_images(repository, package); }};
 }
 
-nlohmann::json kernel_source_info(const KernelBuild& kernel) {
-  return kernel.info.value("source", nlohmann::json::object());
-}
-
-bool has_bug(const KernelBuild& kernel, const Bug& bug) {
-  const nlohmann::json source = kernel_source_info(kernel);
-  const bool is_debian = source.value("kind", "") == "debian";
-  // `linux_version` is the newest Debian kernel version that has the bug.
-  if (is_debian && !bug.linux_version.empty() && is_since(kernel, bug.linux_version) &&
-      source.value("base", "") != bug.linux_version)
-    return false;
-  // Kernels built by earlier o2lab releases have no "missing_fixes" list in build.json. Their "recorded" key
-  // holds the Debian version for which all of the lab's fixes were written. An unpatched kernel of exactly
-  // that version therefore has every bug.
-  if (!kernel.info.contains("missing_fixes"))
-    return is_debian && source.value("version", "") == source.value("recorded", "");
-  const auto missing = kernel.info.at("missing_fixes").get<std::vector<std::string>>();
-  return std::ranges::find_first_of(bug.bad_kernel.omitted_fix_numbers, missing) !=
-         bug.bad_kernel.omitted_fix_numbers.end();
-}
-
 }  // namespace
-
-ExpectedFailures::UnfixedBugs unfixed_bugs_of(const KernelBuild& kernel, const std::vector<Bug>& bugs) {
-  ExpectedFailures::UnfixedBugs out;
-  if (!kernel.info.contains("patches") || !kernel.info.at("patches").empty()) return out;
-  for (const Bug& bug : bugs) (has_bug(kernel, bug) ? out.present : out.uncertain).push_back(bug);
-  return out;
-}
-
-bool is_user_supplied_kernel(const KernelBuild& kernel) {
-  return kernel_source_info(kernel).value("kind", "") != "debian" ||
-         std::ranges::any_of(
-             kernel.info.value("patches", nlohmann::json::array()),
-             [](const nlohmann::json& patch) { return patch.value("origin", "") == "other"; });
-}
 
 ExpectedFailures expected_failures_for_run(const RunArguments& options) {
   ExpectedFailures expected = load_expected_failures_file(options);
@@ -96,15 +51,16 @@ ExpectedFailures expected_failures_for_run(const RunArguments& options) {
     const std::optional<KernelBuild> kernel = kernel_if_built(repository, flavour);
     return kernel ? refers_to_build(name, *kernel) : name == flavour;
   });
+  if (options.expected.empty() || options.known_bugs == "excuse")
+    expected.excuse_known_bugs([repository](const std::string& flavour) {
+      const std::optional<KernelBuild> kernel = kernel_if_built(repository, flavour);
+      return kernel ? bugs_of_kernel(*kernel, repository) : KernelBugs();
+    });
   if (!options.expected.empty()) return expected;
   // The dates in the shipped file remind o2lab's developers. They must not break a user's pinned checkout.
   if (const char* own_ci = std::getenv("O2LAB_CI"); own_ci == nullptr || *own_ci == '\0')
     expected.only_warn_of_expired_entries();
-  expected.tolerate_unfixed_bugs([repository](const std::string& flavour) {
-    const std::optional<KernelBuild> kernel = kernel_if_built(repository, flavour);
-    return kernel ? unfixed_bugs_of(*kernel, bugs_with_known_fix(repository))
-                  : ExpectedFailures::UnfixedBugs();
-  });
+  if (options.known_bugs == "excuse") return expected;
   expected.set_exemption_predicate([repository, named = options.typed_patterns](const CaseResult& result) {
     const std::string name = result.full_name();
     if (std::ranges::none_of(named, [&](const std::string& one) { return is_case_or_variant_of(name, one); }))

@@ -13,35 +13,6 @@ KernelBuild kernel_from_json(const char* build_json) {
   return out;
 }
 
-bool has_bug_0001(const char* build_json, const std::string& newest_linux = "") {
-  Bug bug;
-  bug.bad_kernel.omitted_fix_numbers = {"0001"};
-  bug.linux_version = newest_linux;
-  return !unfixed_bugs_of(kernel_from_json(build_json), {bug}).present.empty();
-}
-
-TEST(KnownFailures, ATreeHasABugOnlyWhileItsFixApplies) {
-  EXPECT_TRUE(has_bug_0001(R"({"source": {"kind": "tree"}, "patches": [], "missing_fixes": ["0001"]})"));
-  EXPECT_FALSE(has_bug_0001(R"({"source": {"kind": "tree"}, "patches": [], "missing_fixes": ["0002"]})"));
-  EXPECT_FALSE(has_bug_0001(R"({"source": {"kind": "tree"}, "patches": []})"));
-  EXPECT_FALSE(has_bug_0001(R"({"source": {"kind": "tree"}, "patches": [{}], "missing_fixes": ["0001"]})"));
-}
-
-TEST(KnownFailures, AnOlderBuildOfDebianHasTheBugsOnlyInTheRecordedVersion) {
-  EXPECT_TRUE(
-      has_bug_0001(R"({"source": {"kind": "debian", "version": "1", "recorded": "1"}, "patches": []})"));
-  EXPECT_FALSE(
-      has_bug_0001(R"({"source": {"kind": "debian", "version": "2", "recorded": "1"}, "patches": []})"));
-}
-
-TEST(KnownFailures, ADebianKernelNewerThanTheBugDoesNotHaveIt) {
-  constexpr const char* kDebian =
-      R"({"source": {"kind": "debian", "base": "6.12"}, "patches": [], "missing_fixes": ["0001"]})";
-  EXPECT_FALSE(has_bug_0001(kDebian, "6.1"));
-  EXPECT_TRUE(has_bug_0001(kDebian, "6.12"));
-  EXPECT_TRUE(has_bug_0001(kDebian, "7.3"));
-}
-
 TEST(KnownFailures, AnEntryForAnUnknownKernelGetsAWarning) {
   const TemporaryDir dir(fs::temp_directory_path());
   RunArguments options;

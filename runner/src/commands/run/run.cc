@@ -39,6 +39,12 @@ bool is_run_complete(const Journal& journal) {
          });
 }
 
+/// A retry after a known race would falsify the result of such a run.
+bool looks_for_rare_failures(const RunArguments& options) {
+  return options.repeat > 1 || testing::GTEST_FLAG(repeat) != 1 || options.until_fail ||
+         options.until_confident > 0;
+}
+
 }  // namespace
 
 void build_for_arguments(const RunArguments& options, const StopFd& stop) {
@@ -48,6 +54,7 @@ void build_for_arguments(const RunArguments& options, const StopFd& stop) {
 }
 
 int run_cases(const RunArguments& given, const StopFd& stop) {
+  require_all_fixes(given.known_bugs == "strict");
   std::optional<ExternalSuite> suite;
   if (!given.suite.empty()) suite.emplace(given, stop);
   RunArguments options = suite ? suite->options() : given;
@@ -82,9 +89,13 @@ int run_cases(const RunArguments& given, const StopFd& stop) {
     return report_finished_run(options.resume_dir);
   }
   RunOptions worker_options = options.run;
-  worker_options.is_expected_failure = [&expected](const CaseResult& result) {
-    return expected.is_expected_failure(result);
+  worker_options.is_expected_failure = [&expected](const CaseResult& result, const fs::path& run_dir) {
+    return expected.is_expected_failure(result, run_dir);
   };
+  if (!looks_for_rare_failures(options))
+    worker_options.find_known_race = [&expected](const CaseResult& result, const fs::path& run_dir) {
+      return expected.known_race_in(result, run_dir);
+    };
   report_omitted_cases(options);
   RunStrategy strategy(options, expected, std::move(earlier), pool_limits_for(options),
                        fits_this_host(options.run));

@@ -64,6 +64,12 @@ void add_repeat_options(Args& args, RunArguments& options) {
            "File that lists the expected failures. Default: cases/expected.toml, which documents the format")
       .existing_file()
       .group(group);
+  args.add(
+          "--known-bugs", options.known_bugs,
+          "auto: allow for the bugs in cases/bugs that the kernel may have. excuse: do that also with --expected, and in a reproducer that you name. strict: require the kernel to have all of the lab's fixes, and omit no step")
+      .one_of({"auto", "excuse", "strict"})
+      .shows_default()
+      .group(group);
   args.set_help_footer(
       R"(Failure rates count only trials with a verdict, not skips or infrastructure errors (INFRA). The brackets
 after a rate show the 95 % Wilson interval. If the results decide when the run ends (--until-fail,

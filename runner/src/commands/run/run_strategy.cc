@@ -60,6 +60,7 @@ RunStrategy::RunStrategy(const RunArguments& options, const ExpectedFailures& ex
 }
 
 void RunStrategy::on_start(WorkerPool& pool) {
+  run_dir_ = pool.run_dir();
   pool.result().shard = options_.line.shard;
   if (options_.resume_dir.empty()) {
     pool.journal() = Journal(pool.run_dir(), make_run_request(options_), pool.result());
@@ -120,7 +121,7 @@ std::optional<Trial> RunStrategy::next_trial(const Trial*) {
 
 void RunStrategy::on_result(const Trial& trial, CaseResult& result) {
   rounds_->on_end(trial.test, trial.repetition, result.waited());
-  expected_failures_.apply_to_result(result);
+  expected_failures_.apply_to_result(result, run_dir_);
   for (const auto& [name, warning] : warnings_)
     if (name == trial.test && result.verdict != Verdict::skip) result.warnings.push_back({warning});
   if (rate_estimator_ && result.verdict != Verdict::skip) rate_estimator_->add(result);

@@ -41,6 +41,7 @@ class RunStrategy : public Strategy {
 
   const RunArguments& options_;
   const ExpectedFailures& expected_failures_;
+  fs::path run_dir_;
   ResumeState resume_state_;
   std::set<std::pair<std::string, unsigned>>
       resumed_rounds_;  ///< case and round of each result from before --resume

@@ -7,6 +7,7 @@
 #include "base/shell_words.h"
 #include "base/strings.h"
 #include "base/valid_text.h"
+#include "bugs/kernel_bugs.h"
 #include "caseapi/case_stacks.h"
 #include "cluster/requirements_text.h"
 #include "commands/try/patch_fuzzer.h"
@@ -67,8 +68,9 @@ const RegisteredCase& PatchStrategy::case_named(const std::string& test) const {
 void PatchStrategy::on_start(WorkerPool& pool) {
   const RunResult& result = pool.result();
   run_dir_ = pool.run_dir();
-  const std::string run_key = fmt::format("{} {} {} {}", result.kernel.hash, result.image_hash, result.accel,
-                                          json_text(result.topology_values));
+  const std::string run_key =
+      fmt::format("{} {} {} {} {}", result.kernel.hash, result.image_hash, result.accel,
+                  json_text(result.topology_values), are_all_fixes_required());
   size_t cached = 0;
   for (const RegisteredCase* one : options_.cases) {
     if (options_.is_suite) break;

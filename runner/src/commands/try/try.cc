@@ -12,6 +12,7 @@
 #include "cli/case_requirements.h"
 #include "cli/duration_option.h"
 #include "cli/gtest_flags.h"
+#include "cli/known_bugs_option.h"
 #include "cli/last_durations.h"
 #include "cli/prepare_run.h"
 #include "cli/run_arguments.h"
@@ -287,6 +288,7 @@ int try_command(Args& args) {
   args.add("--topology", options.run.topology, "As for `o2lab run`");
   add_host_options(args, options.run);
   add_suite_options(args, options);
+  add_known_bugs_option(args);
   args.set_help_footer(
       "Exit code: 0 no difference or a fix, 1 regression, 2 does not apply or compile, 3 host error, 4 inconclusive.");
   if (!args.parse()) return 0;

@@ -12,6 +12,7 @@
 #include "base/installed.h"
 #include "base/paths.h"
 #include "base/shell_words.h"
+#include "bugs/kernel_bugs.h"
 #include "campaign/fuzz_trials.h"
 #include "caseapi/case_stacks.h"
 #include "commands/try/patch_fuzzer.h"
@@ -166,6 +167,7 @@ PatchTestResult try_patch(const TrySetup& setup, const std::vector<std::string>&
   const KernelBuild base = load_kernel(run.repository, run.flavour);
   answer.base_kernel_name = base_kernel_label(setup.base, base.info.value("flavour", "stock"));
   answer.linux_version = base.release.substr(0, base.release.find('+'));
+  omit_steps_as_on(base);
   answer.base_description = describe(base);
   const std::string fuzzed = setup.fuzz_time ? prepare_fuzzing(setup, answer.apply_result.paths) : "";
   const CasesToTry chosen = setup.cases(run, answer.apply_result.paths);
@@ -190,9 +192,12 @@ PatchTestResult try_patch(const TrySetup& setup, const std::vector<std::string>&
                                 .kernel = builds.kernel(options.trials.patches),
                                 .seed = run.seed,
                                 .seconds = to_seconds(*setup.fuzz_time)};
-    options.fuzzer =
-        &fuzzer.emplace(run, FuzzState{settings}, load_known_fuzz_bugs(default_known_fuzz_bugs_file()),
-                        load_kernel(run.repository, settings.kernel), options.trials);
+    // Each finding is compared with the base, so the search can keep the operations that the lab's fixes
+    // repair.
+    std::vector<Bug> bugs = bugs_of_kernel(base, run.repository).possible;
+    std::erase_if(bugs, [](const Bug& bug) { return !bug.is_unfixed; });
+    options.fuzzer = &fuzzer.emplace(run, FuzzState{settings}, known_fuzz_bugs_of(bugs),
+                                     load_kernel(run.repository, settings.kernel), options.trials);
   }
   PatchStrategy strategy(options, run, prepare_kernels(run.repository, builds, options.trials.patches),
                          PatchCache(cache_dir() / "try"), fits_this_host(with_real_flavour(run)), answer,

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "bugs/bug_tables.h"
+
+#include "base/error.h"
+#include "base/pattern.h"
+#include "base/valid_text.h"
+#include "bugs/toml_entries.h"
+#include "stack/file_systems.h"
+
+namespace o2lab {
+
+namespace {
+
+std::string place_in(const Bug& bug, const toml::node& node) {
+  return fmt::format("{}:{}", bug.toml_file.native(), node.source().begin.line);
+}
+
+std::vector<const toml::table*> repeated_tables(const toml::table& root, const char* name, const Bug& bug) {
+  std::vector<const toml::table*> out;
+  const toml::node* node = root.get(name);
+  if (node == nullptr) return out;
+  if (!node->is_array_of_tables())
+    fail(ErrorKind::input, "{0}: {1} must be a list of tables: write [[{1}]]", place_in(bug, *node), name);
+  for (const toml::node& one : *node->as_array()) out.push_back(one.as_table());
+  return out;
+}
+
+std::string read_text_like(const toml::table& table, const char* key, const Pattern& form,
+                           const char* example, const std::string& place) {
+  std::string text = optional_string(table, key, place);
+  if (!text.empty() && !form.match_whole(to_truncated_line(text)))
+    fail(ErrorKind::input, "{}: {} = \"{}\": write a value such as \"{}\"", place, key,
+         to_truncated_line(text), example);
+  return text;
+}
+
+KernelCondition read_kernel_condition(const toml::table& table, const std::string& place) {
+  static const Pattern version(R"([0-9]+\.[0-9]+)"), option("(?!CONFIG_)[A-Z0-9_]+");
+  return {read_text_like(table, "since", version, "6.12", place),
+          read_text_like(table, "before", version, "6.12", place),
+          read_text_like(table, "config", option, "PROVE_LOCKING", place)};
+}
+
+void read_affected_kernels(const toml::table& table, Bug& bug) {
+  static const Pattern number("[0-9]+");
+  const std::string place = place_in(bug, table);
+  bug.condition = read_kernel_condition(table, place);
+  bug.package = read_package_condition(table, place);
+  bug.is_unfixed = optional_flag(table, "unfixed", place);
+  if (table.contains("fixed_by")) bug.fix_number = read_text_like(table, "fixed_by", number, "0001", place);
+  if (bug.is_unfixed && !bug.fix_number.empty())
+    fail(ErrorKind::input, "{}: the bug has the fix {}: remove unfixed = true", place, bug.fix_number);
+}
+
+FurtherSymptom read_further_symptom(const toml::table& table, const std::string& place) {
+  reject_other_keys(
+      table, {"cases", "verdict", "console", "fsck", "log", "retry", "since", "before", "config"}, place);
+  FurtherSymptom out{optional_strings(table, "cases", place),
+                     {optional_pattern(table, "console", place), optional_pattern(table, "verdict", place),
+                      optional_strings(table, "fsck", place)},
+                     optional_strings(table, "log", place),
+                     read_kernel_condition(table, place),
+                     optional_flag(table, "retry", place)};
+  for (const std::string& pattern : out.log_regexes)
+    if (const std::string error = pattern_error(pattern); !error.empty())
+      fail(ErrorKind::input, "{}: log {}", place, error);
+  if (out.log_regexes.empty() && (out.retry || out.case_patterns.empty()))
+    fail(ErrorKind::input,
+         "{}: log is missing: with retry or without cases, only a log line tells the bug from others", place);
+  if (out.symptom.console_regex.empty() && out.symptom.finding_regex.empty())
+    fail(ErrorKind::input, "{}: [[also]] has no symptom: set verdict or console", place);
+  return out;
+}
+
+}  // namespace
+
+void read_known_bug_tables(const toml::table& root, Bug& bug) {
+  // The further numbers in `without` are the fixes that depend on the first.
+  if (!bug.bad_kernel.omitted_fix_numbers.empty())
+    bug.fix_number = bug.bad_kernel.omitted_fix_numbers.front();
+  if (const toml::table* affects = root["affects"].as_table()) read_affected_kernels(*affects, bug);
+  for (const toml::table* table : repeated_tables(root, "also", bug))
+    bug.further_symptoms.push_back(read_further_symptom(*table, place_in(bug, *table)));
+  for (const toml::table* table : repeated_tables(root, "fuzz", bug)) {
+    reject_other_keys(*table, {"fs", "symptom", "detail", "volume", "operations"}, place_in(bug, *table));
+    bug.fuzz_predicates.push_back(read_fuzz_predicate(*table, place_in(bug, *table)));
+  }
+  for (const char* name : {"affects", "also", "fuzz"})
+    if (root.contains(name) && !bug.is_unfixed && bug.fix_number.empty() && !root["affects"]["unfixed"])
+      fail(ErrorKind::input, "{}: {} has no effect: set unfixed = true or fixed_by in [affects]",
+           place_in(bug, *root.get(name)), name);
+}
+
+FuzzPredicate read_fuzz_predicate(const toml::table& table, const std::string& place) {
+  FuzzPredicate out{required_string(table, "fs", place),          optional_pattern(table, "symptom", place),
+                    optional_pattern(table, "detail", place),     optional_strings(table, "volume", place),
+                    optional_strings(table, "operations", place), place};
+  if (const std::string error = file_system_name_error(out.file_system); !error.empty())
+    fail(ErrorKind::input, "{}: {}", place, error);
+  if (out.symptom.empty() && (out.operations.empty() || !out.detail.empty()))
+    fail(ErrorKind::input, "{}: symptom = \"...\" is missing", place);
+  if (out.detail.empty() && out.volume.empty() && out.operations.empty())
+    fail(ErrorKind::input, "{}: a symptom alone would hide other bugs: add detail, volume or operations",
+         place);
+  return out;
+}
+
+PackageCondition read_package_condition(const toml::table& table, const std::string& place) {
+  if (!table.contains("package")) return {};
+  static const Pattern condition(R"( *([a-z0-9][-+.a-z0-9]*) *< *([0-9][-+.~0-9A-Za-z]*) *)");
+  const std::string text = to_truncated_line(required_string(table, "package", place));
+  const std::optional<Pattern::Match> match = condition.match_whole(text);
+  if (!match) fail(ErrorKind::input, "{}: package = \"{}\": write \"NAME < VERSION\"", place, text);
+  return {match->groups[1], match->groups[2]};
+}
+
+}  // namespace o2lab

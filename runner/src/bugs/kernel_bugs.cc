@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "bugs/kernel_bugs.h"
+
+#include <algorithm>
+#include <cstring>
+
+#include "base/once_cache.h"
+#include "base/paths.h"
+#include "base/strings.h"
+#include "caseapi/lab.h"
+#include "judge/bug_effects.h"
+#include "kernel/kernel_ref.h"
+
+namespace o2lab {
+
+namespace {
+
+bool all_fixes_are_required = false;
+std::optional<KernelBuild> kernel_that_decides_steps;
+
+std::string source_field(const KernelBuild& kernel, const char* key) {
+  return kernel.info.value("source", nlohmann::json::object()).value(key, "");
+}
+
+/// Returns the numbers of the fixes that the build has applied or has found in the source.
+std::set<std::string> fixes_in(const KernelBuild& kernel) {
+  auto out = kernel.info.value("present_fixes", std::set<std::string>());
+  for (const nlohmann::json& patch : kernel.info.value("patches", nlohmann::json::array())) {
+    const std::string name = patch.value("name", "");
+    // A build of an earlier release does not record the origin.
+    if (patch.value("origin", "fixes") == "fixes") out.insert(name.substr(0, name.find('-')));
+  }
+  return out;
+}
+
+bool meets_condition(const KernelBuild& kernel, const KernelCondition& condition) {
+  return (condition.since.empty() || is_since(kernel, condition.since)) &&
+         (condition.before.empty() || !is_since(kernel, condition.before)) &&
+         (condition.config.empty() ||
+          contains(read_file_or_empty(kernel.dir / "config"), "CONFIG_" + condition.config + "=y"));
+}
+
+/// Bug::linux_version is the newest of the recorded versions that needs the fix.
+bool is_newer_than_bug(const KernelBuild& kernel, const Bug& bug) {
+  return !bug.linux_version.empty() && is_since(kernel, bug.linux_version) &&
+         source_field(kernel, "base") != bug.linux_version;
+}
+
+std::vector<Bug> load_valid_bugs(const fs::path& repository) {
+  std::vector<Bug> out;
+  for (const std::string& id : bug_ids(repository)) {
+    try {
+      Bug bug = load_bug(repository, id, BugReferences::unchecked);
+      if (bug.package.name.empty() ||
+          is_affected_package(bug.package, package_version_in_images(repository, bug.package.name)))
+        out.push_back(std::move(bug));
+    } catch (const Error& error) {
+      fmt::print(stderr, "o2lab: warning: this bug does not count as known: {}\n", error.what());
+    }
+  }
+  return out;
+}
+
+}  // namespace
+
+KernelBugs bugs_of_kernel(const KernelBuild& kernel, const std::vector<Bug>& bugs) {
+  KernelBugs out;
+  if (!kernel.info.is_object()) return out;
+  out.is_recorded = !is_user_supplied_kernel(kernel) && !KernelRef(kernel.flavour).is_custom() &&
+                    source_field(kernel, "version") == source_field(kernel, "recorded");
+  const std::set<std::string> fixes = fixes_in(kernel);
+  // The purpose of a build without one fix is to show its bug.
+  const auto omitted = kernel.info.value("without", std::set<std::string>());
+  const auto may_lack_fix = [&](const Bug& bug) {
+    return !bug.fix_number.empty() && !all_fixes_are_required && !omitted.contains(bug.fix_number) &&
+           !(out.is_recorded && is_newer_than_bug(kernel, bug));
+  };
+  for (const Bug& bug : bugs) {
+    if (fixes.contains(bug.fix_number)) {
+      out.fixed.push_back(bug);
+    } else if ((bug.is_unfixed || may_lack_fix(bug)) && meets_condition(kernel, bug.condition)) {
+      std::erase_if(out.possible.emplace_back(bug).further_symptoms,
+                    [&](const FurtherSymptom& one) { return !meets_condition(kernel, one.condition); });
+    }
+  }
+  return out;
+}
+
+KernelBugs bugs_of_kernel(const KernelBuild& kernel, const fs::path& repository) {
+  static OnceCache<fs::path, std::vector<Bug>> bugs;
+  return bugs_of_kernel(kernel, bugs.get(repository, load_valid_bugs));
+}
+
+std::vector<Bug> possible_bugs_of(Lab& lab) {
+  if (kernel_that_decides_steps)
+    return bugs_of_kernel(*kernel_that_decides_steps, repository_root()).possible;
+  std::set<const KernelBuild*> kernels;
+  std::vector<Bug> out;
+  for (const Node* node : lab.nodes()) {
+    if (!kernels.insert(&node->kernel()).second) continue;
+    for (Bug& bug : bugs_of_kernel(node->kernel(), repository_root()).possible)
+      if (std::ranges::count(out, bug.id, &Bug::id) == 0) out.push_back(std::move(bug));
+  }
+  return out;
+}
+
+void require_all_fixes(bool required) {
+  all_fixes_are_required = required;
+}
+
+bool are_all_fixes_required() {
+  return all_fixes_are_required;
+}
+
+void omit_steps_as_on(std::optional<KernelBuild> kernel) {
+  kernel_that_decides_steps = std::move(kernel);
+}
+
+bool avoid_known_bug(Lab& lab, const std::string& id) {
+  if (std::ranges::count(possible_bugs_of(lab), id, &Bug::id) == 0) return false;
+  lab.record().note_known_bug(id, bug_effect::kAvoided);
+  return true;
+}
+
+bool is_user_supplied_kernel(const KernelBuild& kernel) {
+  return source_field(kernel, "kind") != "debian" ||
+         std::ranges::any_of(
+             kernel.info.value("patches", nlohmann::json::array()),
+             [](const nlohmann::json& patch) { return patch.value("origin", "") == "other"; });
+}
+
+std::string package_version_in_images(const fs::path& repository, const std::string& package) {
+  for (const char* image : {"default", "stack", "suite"}) {
+    if (!image_is_built(repository, image)) continue;
+    const nlohmann::json packages =
+        load_image(repository, image).info.value("packages", nlohmann::json::object());
+    if (packages.contains(package)) return packages.at(package);
+  }
+  return {};
+}
+
+bool is_affected_package(const PackageCondition& condition, const std::string& version) {
+  const std::string without_epoch = version.substr(version.find(':') + 1);
+  return !version.empty() && ::strverscmp(without_epoch.c_str(), condition.before.c_str()) < 0;
+}
+
+}  // namespace o2lab
