@@ -246,6 +246,19 @@ test_updates() {
   O2LAB_KEEP_BUILDS=yes builds 'it is repaired' '' steps.sh --kernel debug
 }
 
+test_module_of_a_named_case() {
+  printf 'config NBD\n\ttristate "nbd"\n' >"$tmp/linux/Kconfig"
+  cat >>"$tmp/linux/Makefile" <<'TEXT'
+obj-$(CONFIG_NBD) += nbd.o
+olddefconfig:
+TEXT
+  printf '%s\n' '# Modules: nbd' 'node1 true' | install -D /dev/stdin "$root/cases/needs-nbd.sh"
+  expect 'a pattern skips a case that needs another module' 4 'built without the module nbd' run 'Script.NeedsN*' --accel tcg
+  builds 'its name compiles a kernel' 'kernel custom-.*compile' Script.NeedsNbd
+  check 'that kernel has the option' grep -qx CONFIG_NBD=m "$root"/build/kernel/custom-*/config
+  check 'and the tree' has '.source.kind == "tree" and .series == "none"' "$root"/build/kernel/custom-*
+}
+
 test_missing_source() {
   cp -r "$tmp/linux" "$tmp/gone"
   KERNEL_SRC=$tmp/gone accepted 'another tree' debug
@@ -282,6 +295,7 @@ test_directories
 test_scripts_and_topologies
 test_built_tree
 test_updates
+test_module_of_a_named_case
 test_missing_source
 test_cache
 summary
