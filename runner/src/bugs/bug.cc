@@ -159,6 +159,7 @@ Bug parse_bug(std::string_view text, const fs::path& file, BugReferences referen
   bug.case_name = read_nonempty_string(in, "case");
   in.read_string_list("other_cases", bug.other_affected_case_patterns);
   in.read_string_list("kernels", bug.reproducing_flavours);
+  for (std::string& name : bug.reproducing_flavours) name = KernelRef(name).name();
   if (bug.reproducing_flavours.empty()) in.fail_at_key("kernels", "is empty; name a flavour, e.g. \"lab\"");
   bug.linux_version = read_nonempty_string(in, "linux");
   bug.symptom = {read_pattern(in, "symptom.console"), read_pattern(in, "symptom.verdict")};
@@ -171,7 +172,7 @@ Bug parse_bug(std::string_view text, const fs::path& file, BugReferences referen
   bug.good_kernel = read_bug_kernel(in, "good", dir);
   bug.has_good_kernel = in.has("good");
   if (std::ranges::all_of(bug.reproducing_flavours, is_debian_name)) {
-    constexpr const char* kRemedy = "has no effect on Debian's unpatched kernel: set kernels = [\"stock\"]";
+    constexpr const char* kRemedy = "has no effect on Debian's unpatched kernel: set kernels = [\"patched\"]";
     if (in.has("bad.series_end") && bug.bad_kernel.last_series_part != "none")
       in.fail_at_key("bad.series_end", "{}", kRemedy);
     if (in.has("bad.without")) in.fail_at_key("bad.without", "{}", kRemedy);
