@@ -137,8 +137,10 @@ std::vector<std::string> FuzzHazards::conditions_of(const FuzzOperation& one) co
   const std::pair<const char*, bool> all[] = {
       {"concurrent", one.concurrent || follows_concurrent_},
       {"creates", one.has(kUsesDescriptor) && (!found || (copies_range(one) && !found_source))},
-      {"crosses-eof",
-       one.has(kWrites) && (appends(one) || last_start_of(one) + one.length > file.min_size())},
+      {"crosses-eof", (one.has(kWrites) || one.kind == Op::preallocate) &&
+                          (appends(one) || last_start_of(one) + one.length > file.min_size())},
+      {"deletes", (one.kind == Op::unlink || one.kind == Op::rename) && found && found != found_source &&
+                      std::ranges::count(names_, found) == 1},
       {"gap", may_extend(one) && last_start_of(one) > file.min_size()},
       {"inline-source", one.has(kHasSource) && has_inline_data && source.min_size() < volume_.block},
       {"inline-target", has_inline_data && file.min_size() < volume_.block},
