@@ -135,8 +135,13 @@ class NameRaces {
       only_winner(command, function, name);
       names_.insert(name);
     }
-    only_winner("rmdir $name", "unlink", long_name("mkdir"));
-    names_.erase(long_name("mkdir"));
+    if (avoid_known_bug(lab_, "deleted-file-keeps-space")) {
+      // With second links, the remaining races delete no inode.
+      shells_[1]->run_silent("mkdir $PWD-links; ln [1-4]-* $PWD-links");
+    } else {
+      only_winner("rmdir $name", "unlink", long_name("mkdir"));
+      names_.erase(long_name("mkdir"));
+    }
     only_winner("unlink $name", "unlink", long_name("3"));
     names_.erase(long_name("3"));
     names_.insert(long_name(std::to_string(only_winner("mv -T $name $own", "rename", long_name("4")))));

@@ -56,6 +56,7 @@ void FuzzHazards::change_names(const FuzzOperation& one) {
   if (one.kind == Op::reflink && !file && source) {
     source->is_shared = true;
     file = std::make_shared<File>(*source);
+    file->movers.clear();
   }
   std::erase_if(descriptors_, [&](const auto& descriptor) {
     const auto [node, name] = descriptor.first;
@@ -87,7 +88,7 @@ void FuzzHazards::change_size(const FuzzOperation& one, File& file, const File& 
 
 void FuzzHazards::apply(const FuzzOperation& one) {
   if (one.kind == Op::next_program) *this = FuzzHazards(volume_);
-  follows_concurrent_ = one.concurrent;
+  const bool is_concurrent = std::exchange(follows_concurrent_, one.concurrent) || one.concurrent;
   if (one.kind == Op::fill || one.kind == Op::immutable || one.kind == Op::fail_reads) may_fail_ = true;
   if (one.kind == Op::power_cut || one.kind == Op::kill)
     for (const FilePtr& file : names_)
@@ -105,6 +106,12 @@ void FuzzHazards::apply(const FuzzOperation& one) {
     file->is_shared = source->is_shared = true;
   if (one.kind == Op::fallocate || one.kind == Op::preallocate || source->has_unwritten)
     file->has_unwritten = true;
+  // The exclusive lock of these calls makes the other nodes drop their pages.
+  if ((one.kind == Op::write || one.kind == Op::punch || one.kind == Op::truncate) && !is_concurrent &&
+      !may_fail_)
+    std::erase_if(file->movers, [&](int node) { return node != one.node; });
+  if ((one.kind == Op::defragment || one.kind == Op::move_extents) && file->has_unwritten)
+    file->movers.insert(one.node);
   if (one.kind == Op::read || one.kind == Op::stat || one.kind == Op::check)
     file->stale_nodes.erase(one.node);
   for (int64_t i = 0; one.kind == Op::set_xattr && i < one.count; ++i)
@@ -145,6 +152,7 @@ std::vector<std::string> FuzzHazards::conditions_of(const FuzzOperation& one) co
       {"inline-source", one.has(kHasSource) && has_inline_data && source.min_size() < volume_.block},
       {"inline-target", has_inline_data && file.min_size() < volume_.block},
       {"many-xattrs", sets_xattr && (std::ssize(file.xattrs) + one.count) * kMaxXattrBytes > volume_.block},
+      {"moved-unwritten", one.writes_bytes() && file.movers.contains(one.node)},
       {"partial-page", splits_page || (appends(one) && ends_in_page)},
       {"replaces-xattr", sets_xattr && next_xattr != file.xattrs.end() && *next_xattr <= last_start_of(one)},
       {"reserved-source", source.has_space_past_eof},
@@ -152,8 +160,7 @@ std::vector<std::string> FuzzHazards::conditions_of(const FuzzOperation& one) co
       {"shared", file.is_shared},
       {"stale-size", descriptors_.contains({one.node, one.file}) && file.stale_nodes.contains(one.node)},
       {"tail-page", ends_in_page || (one.count > 1 && splits_page)},
-      {"unaligned", copies_range(one) && is_unaligned_clone(one, file, source)},
-      {"unwritten", file.has_unwritten}};
+      {"unaligned", copies_range(one) && is_unaligned_clone(one, file, source)}};
   std::vector<std::string> out;
   for (const auto& [name, applies] : all)
     if (applies) out.emplace_back(name);
