@@ -6,7 +6,7 @@
 /^\t\t<skipped message="SKIP_RETURN_CODE/ { result = "skipped" }
 { sub(/^\t\t<system-out>/, "") }
 
-/^([a-z]+: )?[0-9]+ passed, [0-9]+ failed(, [0-9]+ skipped)?$/ {
+/^([a-z]+: )?[0-9]+ passed, [0-9]+ failed(, [0-9]+ skipped.*)?$/ {
   sub(/^[a-z]+: /, "")
   passed = $1; failed = $3; skipped = $5
 }

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # `make lab-test` and `make smoke`: runs the cases. o2lab builds the further kernels and images that they need. In this
-# project's own CI (O2LAB_CI, set by .ci/run), all standard cases run, and the tests of the lab itself follow.
+# project's own CI (O2LAB_CI, set by .ci/run), the tests with the label `nodes` follow.
 # Usage: lab-test.sh lab-test|smoke KERNEL STACK FS LABS PATTERN_COUNT [ARGUMENT of `o2lab run`…]
 # The Makefile describes KERNEL, STACK, FS and LABS. PATTERN_COUNT is the number of case patterns that the user has set in CASES.
 set -euo pipefail
@@ -37,13 +37,13 @@ fi
 if ((pattern_count > 0)); then stack_cases=(); fi
 if [[ -n $stack ]]; then limit=10800; fi
 
-if is_full_ci_run; then options+=(--selection standard); fi
+if is_full_ci_run; then options+=(--selection lab-test); fi
 # On the default kernel, a skipped case is an error in CI. Other kernels may lack features that some cases need. The cases for the
 # debug kernel are left to the nightly run.
 if is_full_ci_run && [[ $kernel == stock && -z ${KERNEL_SRC:-}${SERIES:-} ]]; then
   options+=(--no-skips)
   if [[ ! -e build/kernel/debug ]]; then
-    options+=("--gtest_filter=-$("$o2lab" list --json --selection standard | jq -r 'map(select(.kernel == "debug").name) | join(":")')")
+    options+=("--gtest_filter=-$("$o2lab" list --json --selection lab-test | jq -r 'map(select(.kernel == "debug").name) | join(":")')")
   fi
 fi
 
