@@ -42,7 +42,8 @@ TEST_P(ReleasedFiles, PatternsStillMatchTheRecordedFailures) {
   const std::chrono::year_month_day long_ago = std::chrono::year(2000) / 1 / 1;
   const ExpectedFailures listed(
       dir_.path() / "cases/expected.toml", names, long_ago,
-      [](const std::string&, const std::string& version) { return version <= "6.12"; });
+      [](const std::string&, const std::string& version) { return version <= "6.12"; },
+      [](const std::string&) { return "1.8.7-1"; });
   int by_entry = 0, by_bug = 0;
   for (CaseResult failure : run.cases) {
     SCOPED_TRACE(failure.full_name());
@@ -53,7 +54,9 @@ TEST_P(ReleasedFiles, PatternsStillMatchTheRecordedFailures) {
     const size_t link = reason.rfind('(') + 1;
     const toml::table bug =
         toml::parse(read_file(dir_.path() / reason.substr(link, reason.size() - link - 1)));
-    const Symptom symptom{bug["symptom"]["console"].value_or(""), bug["symptom"]["verdict"].value_or("")};
+    Symptom symptom{bug["symptom"]["console"].value_or(""), bug["symptom"]["verdict"].value_or("")};
+    if (const toml::array* codes = bug["symptom"]["fsck"].as_array())
+      for (const toml::node& code : *codes) symptom.fsck_codes.emplace_back(code.value_or(""));
     EXPECT_TRUE(find_symptom(symptom, failure, dir_.path()));
     if (!reason.starts_with(bug["title"].value_or(""))) {
       EXPECT_TRUE(listed.is_expected_failure(failure));
@@ -83,6 +86,7 @@ void add_keys(const nlohmann::json& value, const std::string& path, std::set<std
 TEST_P(ReleasedFiles, TryJsonKeepsItsKeys) {
   PatchTestResult answer;
   answer.findings.differences.emplace_back().example_failed_run.messages.push_back({"failed"});
+  answer.findings.single_kernel_findings.emplace_back().kernel_side = kWithPatch;
   answer.changed_line_coverage.emplace_back();
   const nlohmann::json recorded = json_in("runs/try/try.json");
   std::set<std::string> old_keys, new_keys;
