@@ -121,6 +121,13 @@ fixes_apply_usable() { # STAGE RESERVED_PATHS
   done
 }
 
+# list_fixes_if_unpatched: for a kernel without any patch, prints the numbers of the fixes for its version.
+list_fixes_if_unpatched() (
+  if ((${#patches[@]})); then return; fi
+  series_file=$here/patches/series FIXES=all fixes_load
+  for fix in "${fixes[@]##*/}"; do printf '%s\n' "${fix%%-*}"; done
+)
+
 # list_present_fixes: prints the numbers of the patches in fixes/ that the source already contains. Runs do not allow for their bugs.
 # The lab's patches are reverted from the last to the first, because each may have changed the lines of an earlier one.
 list_present_fixes() (

@@ -88,7 +88,7 @@ print_build_json() { # DIR
     --argjson memory_mib "$(min_memory_mib)" --arg recorded "$recorded_version" --arg series "$series_file" --arg compiler "$compiler" \
     --arg without "${omitted_fixes[*]:-}" --arg not_built "${not_built:-}" --arg deferred "$deferred_dir" \
     --arg parts "$(list_fully_applied_parts)" --arg found_parts "$(parts_in_source "$src")" \
-    --arg present_fixes "$(list_present_fixes)" \
+    --arg present_fixes "$(list_present_fixes)" --arg unapplied_fixes "$(list_fixes_if_unpatched)" \
     --rawfile patches <(list_patch_origins) --arg fragments "$(list_checksums "${fragments[@]}")" --arg modules "$(list_build_ids "$1")" \
     'def lines: split("\n") - [""];
     def rows: lines[] / "\t";
@@ -96,7 +96,7 @@ print_build_json() { # DIR
     {$flavour, $hash, $release, $memory_mib, source: {$kind, $path, $base, $version, $recorded}, $series, $patches, parts: ($parts | lines),
       without: ([$without | scan("\\S+")] - [$patches[] | select(.origin == "fixes").name | split("-")[0]]),
       not_built: [$not_built | scan("\\S+")], found_parts: ($found_parts | lines),
-      present_fixes: ($present_fixes | lines),
+      present_fixes: ($present_fixes | lines), missing_fixes: (($unapplied_fixes | lines) - ($present_fixes | lines)),
       fragments: [$fragments | rows | {name: .[1], sha256: .[0]}], $compiler, modules: [$modules | rows | {name: .[0], build_id: .[1]}]} +
     if $deferred == "" then {} else {deferred: [$deferred]} end'
 }

@@ -121,6 +121,7 @@ test_build_records_the_fixes_that_its_source_contains() {
   sed -i -E 's/line (3|10)$/& edited/' "$tree/fs/ocfs2/super.c"
   run KERNEL_SRC="$tree" SERIES=none
   expect_same 'the fixes after their context has changed' "$(present)" '["02"]'
+  expect_same 'the missing fixes' "$(jq -c .missing_fixes "$repo/build/kernel/lab/build.json")" '["01"]'
 }
 
 test_build_records_the_origin_of_each_patch() {
