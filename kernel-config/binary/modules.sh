@@ -33,7 +33,7 @@ link_modules_of() { # DIR [SUBDIR]
 
 # Merges the modules of all inputs into the tree of links all_modules, and fills module_paths and is_built_in.
 link_all_modules() {
-  local directory name path type used=$'\n'$image
+  local directory name path type used=$'\n'$image/
   all_modules=$store/lib/modules/$release other_release=''
   rm -rf "${store:?}/lib"
   mkdir -p "$all_modules"
@@ -41,10 +41,10 @@ link_all_modules() {
     list_tree_modules | link_modules_of "$built_tree" kernel
   else
     while IFS= read -r directory; do
-      used+=$'\n'$directory
       if [[ ${directory##*/} =~ ^[0-9]+\.[0-9]+ && ${directory##*/} != "$release" && $directory == */modules/* ]]; then
         other_release=${directory##*/}
       else
+        used+=$'\n'$directory/
         # A link in a package could point to any file of the host.
         if [[ $directory == "$cache"/* ]]; then type=-type; else type=-xtype; fi
         env -C "$directory" find . "$type" f -regex '.*[.]ko\([.]\(xz\|zst\|gz\)\)?' | link_modules_of "$directory"
@@ -52,13 +52,15 @@ link_all_modules() {
     done < <(find_in_roots -name modules.builtin -o -type d -regex '.*/modules/\([0-9][^/]*/\)?\(kernel\|updates\|extra\)' | sed 's,/[^/]*$,,' | sort -u)
   fi
   for directory in "${roots[@]}"; do
-    [[ $directory == "$cache"/* || $used == *$'\n'"$directory"* ]] ||
-      die 2 "$directory: neither the kernel image nor installed modules are in this directory: put modules below lib/modules/$release/updates"
+    if [[ $directory == "$cache"/* || $used == *$'\n'"${directory%/}"/* ]]; then continue; fi
+    if [[ -n $other_release ]]; then refuse_other_release "$other_release"; fi
+    die 2 "$directory: neither the kernel image nor installed modules are in this directory: put modules below lib/modules/$release/updates"
   done
-  # As for depmod, a module in updates/ or extra/ replaces the one in kernel/.
+  # As for depmod, a module in updates/ has the highest priority, and one in kernel/ the lowest.
   while IFS= read -r path; do
     name=${path##*/} name=${name%.ko*} name=${name//-/_}
-    if [[ -n $name && ($path != kernel/* || -z ${module_paths[$name]:-}) ]]; then module_paths[$name]=$path; fi
+    if [[ -z $name || ${module_paths[$name]:-} == updates/* ]]; then continue; fi
+    if [[ $path != kernel/* || -z ${module_paths[$name]:-} ]]; then module_paths[$name]=$path; fi
   done < <(find "$all_modules" -type l -printf '%P\n' | sort)
   touch "$all_modules"/modules.{builtin,builtin.modinfo,order}
   while IFS= read -r name; do is_built_in[$name]=yes; done < <(sed -nE 's,.*/(.+)[.]ko$,\1,p' "$all_modules/modules.builtin" | tr - _)

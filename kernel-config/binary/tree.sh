@@ -48,6 +48,9 @@ check_tree_is_up_to_date() {
     modules=$(list_tree_modules | grep "^$directory/") || continue
     file=$(grep -m1 "^$directory/" <<<"$edits" || find_newer_source "$source/$directory" <<<"$modules")
     [[ -z $file ]] || refuse_unbuilt_tree "${file#"$source"/} is newer than its module"
+    # After a build of only a subdirectory, the newest module says nothing about the main one.
+    file=$(find "$source/$directory" -maxdepth 1 -name '*.h' -newer "$built_tree/$directory/${directory##*/}.ko" -print -quit 2>/dev/null) || true
+    [[ -z $file ]] || notice "warning: ${file#"$source"/} is newer than ${directory##*/}.ko: run make in $built_tree"
   done
   # The current configuration may not compile the file, in which case make would not end a refusal.
   file=$(grep -m1 . <<<"$edits" || list_tree_products | find_newer_source "$source")

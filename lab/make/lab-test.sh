@@ -48,7 +48,10 @@ if is_full_ci_run && [[ $kernel == stock && -z ${KERNEL_SRC:-}${SERIES:-} ]]; th
 fi
 
 # The build of the kernel has read such a series already, and has stored it for the run.
-if [[ ${SERIES:-} == - || ${SERIES:-} == /dev/* || -p ${SERIES:-} ]]; then unset SERIES; fi
+if [[ ${SERIES:-} == - || ${SERIES:-} == /dev/* || -p ${SERIES:-} ]]; then
+  [[ $kernel != *@* ]] || die "KERNEL=$kernel cannot take SERIES from a pipe: save the patches to a file"
+  unset SERIES
+fi
 
 cases_step=('the cases' "$limit" INT "$o2lab" run --kernel "$kernel" --jobs "$jobs" "${options[@]}" "$@" "${stack_cases[@]}")
 is_full_ci_run || exec_step "${cases_step[@]}"

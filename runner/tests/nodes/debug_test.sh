@@ -14,6 +14,7 @@ set -E
 trap '((BASH_SUBSHELL)) || not_ok "the test ends early" "in ${FUNCNAME[*]:-main}: $BASH_COMMAND"' ERR
 limit=300
 kernel=${1:-${O2LAB_TEST_KERNEL:-stock}}
+[[ ${kernel%%@*} != patched ]] || kernel=stock${kernel#patched}
 # The topology three-node declares a node dead after 8 s, and fences an isolated one after 16 s.
 hold_seconds=25
 
@@ -21,7 +22,7 @@ hold_seconds=25
 builds=${O2LAB_ROOT:-$repository}/build
 kernel_dir=$builds/kernel/$kernel
 if [[ $kernel == */* || ! -e $kernel_dir ]]; then kernel_dir=$("$O2LAB" build "$kernel") kernel=given; fi
-export O2LAB_ROOT=$tmp/root O2LAB_KEEP_BUILDS=yes
+export O2LAB_ROOT=$tmp/root O2LAB_KEEP_BUILDS=yes O2LAB_KEEP_CACHE=yes
 mkdir -p "$O2LAB_ROOT/build/kernel/$kernel"
 ln -s "$repository"/{cases,images,kernel-config,lab} "$O2LAB_ROOT/"
 ln -s "$builds/image" "$O2LAB_ROOT/build/"

@@ -22,7 +22,7 @@ tree=$tmp/tree
 mkdir -p "$tree/build/kernel"
 ln -s "$repository"/{lab,kernel-config,cases,images,runner} "$tree/"
 ln -s "$repository/build/image" "$tree/build/"
-export O2LAB_ROOT=$tree O2LAB_KEEP_BUILDS=yes
+export O2LAB_ROOT=$tree O2LAB_KEEP_BUILDS=yes O2LAB_KEEP_CACHE=yes
 
 kernel() { # NAME DEFECT…: builds morning-NAME, the membership patch series plus these defects
   local name=$1 patches

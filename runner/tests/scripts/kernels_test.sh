@@ -135,7 +135,8 @@ test_directories() {
   done
   sed -i /erofs/d "$modules/modules.builtin"
   fake_module dkms/ocfs2.ko "$release" '' new_backend
-  mkdir "$modules/weak-updates" && ln -s "$PWD/dkms/ocfs2.ko" "$modules/weak-updates/"
+  mkdir "$modules/updates" && ln -s "$PWD/dkms/ocfs2.ko" "$modules/updates/"
+  fake_module "$modules/weak-updates/ocfs2.ko" "$release"
   printf '# part %s: x\n# known by %s\n' 01 a_type 02 new_backend 03 later >"$root/kernel-config/patches/series"
   accepted 'no EROFS, and a module from DKMS' plain
   : >"$root/kernel-config/patches/series"
@@ -150,6 +151,8 @@ test_directories() {
   refused 'a missing dependency' 'jbd2, which ocfs2 needs, is missing' no-jbd2
   copy_as other && mv "$modules" "${modules%/*}/6.1.0-8"
   refused 'modules of another version' "modules are for 6.1.0-8, but the kernel image is $release" other
+  fake_module override/lib/modules/6.1.0+/updates/ocfs2.ko 6.1.0+
+  refused 'a replacement for another version' 'modules are for 6.1.0[+], but' good,override
   copy_as renamed && fake_module "$modules/kernel/fs/jbd2.ko" 6.1.0-7
   refused 'one module of another version' 'modules are for 6.1.0-7' renamed
   copy_as cut && truncate -s 100 "$modules/kernel/fs/jbd2.ko"
