@@ -25,7 +25,8 @@ LAB_CASE(
     Guards(
         "every change that one node makes to a file, its clones, names and attributes is visible on the other nodes immediately")) {
   // The seed is fixed, because this case is part of the quick test selection, whose result must not depend on
-  // chance. After a change of the program, run runner/tests/nodes/planted_test.sh with the defects of this case.
+  // chance. After a change of the program, run runner/tests/nodes/planted_test.sh with the defects of this
+  // case.
   run_lockstep_workload(lab, {.cluster = 16384}, 200, 8);
 }
 

@@ -135,8 +135,8 @@ list_present_fixes() (
   membership=() stage=$work/present-fixes
   patches='' series_file=$here/patches/series FIXES=all fixes_load
   if ((${#fixes[@]} == 0)); then return; fi
-  while read -r name _; do
-    if find_patch_variant "$here/patches/$name" && [[ -n $found ]]; then membership=("$found" "${membership[@]}"); fi
+  while read -r entry _; do
+    if find_patch_variant "$here/patches/$entry" && [[ -n $found ]]; then membership=("$found" "${membership[@]}"); fi
   done < <(grep '^[^#]' "$here/patches/series")
   copy_files_to_staging_dir "$stage" "${fixes[@]}" "${membership[@]}"
   for patch in "${membership[@]}"; do

@@ -206,6 +206,7 @@ class FuzzSearch {
   /// Queues the first finding that no known bug explains. The others are mostly its consequences.
   void triage(const FuzzProgram& program, const std::vector<FuzzFinding>& findings) {
     const FuzzProgram history = runner_.history();
+    // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): `program` may be the runner's own history
     const FuzzProgram failed = program;
     const bool ends_lab = !runner_.is_usable();
     bool follows_node_failure = false;
