@@ -75,6 +75,7 @@ as_user() {
     done
     ln -s pts/ptmx dev/ptmx
     ln -s /proc/self/fd dev/fd
+    ln -s fd/0 dev/stdin && ln -s fd/1 dev/stdout && ln -s fd/2 dev/stderr
     # The "|| exit" prevents an exec, so that bash remains PID 1 and reaps orphans.
     chroot . su - user -c "$1" || exit' "$root" "${MASK:+umask $MASK; }$1"
 }
