@@ -28,7 +28,10 @@ static void reads_back_each_version(int dir_fd, enum file_property property) {
   const int64_t last_version = max_property_version(property) < 300 ? max_property_version(property) : 300;
   for (int64_t version = 1; version <= last_version; version++) {
     const int error = write_property(dir_fd, property, version, block);
-    if (is_unsupported(error)) {
+    /* The files of inode properties are created with mode 0, so only root can read them back. */
+    int64_t ignored;
+    if (is_unsupported(error) ||
+        (geteuid() != 0 && read_property(dir_fd, property, 0, IO_BUFFERED, block, &ignored) == EACCES)) {
       return;
     }
     CHECK(error == 0);
@@ -65,6 +68,9 @@ int main(void) {
     snprintf(name, sizeof(name), "%d", property);
     CHECK(mkdirat(dir, name, 0755) == 0);
     const int dir_fd = openat(dir, name, O_RDONLY | O_DIRECTORY);
+    if (geteuid() != 0) {
+      CHECK(mknodat(dir_fd, "data", S_IFREG | 0600, 0) == 0);
+    }
     if (property < PROPERTY_COUNT) {
       reads_back_each_version(dir_fd, (enum file_property)property);
     } else {
@@ -74,7 +80,7 @@ int main(void) {
   }
   close(dir);
   char command[64];
-  snprintf(command, sizeof(command), "rm -r %s", path);
+  snprintf(command, sizeof(command), "rm -rf %s", path);
   CHECK(system(command) == 0);
   return RESULT();
 }
