@@ -64,7 +64,9 @@ parallel=$repository/lab/make/build-parallel.sh
 mkfifo "$tmp/meeting"
 check 'build-parallel.sh: runs the builds at the same time' \
   test "$(timeout 20 "$parallel" "cat $tmp/meeting" "sh -c 'echo met >$tmp/meeting'")" = met
-long_build="$repository/lab/make/part.sh build 100 TERM flock $tmp/lock sh -c 'trap \"echo noise >&2\" TERM; touch $tmp/begun; sleep 100'"
+# The sleeps are short, because one that starts just after the signal does not get it.
+long_build="$repository/lab/make/part.sh build 100 TERM flock $tmp/lock sh -c 'trap \"echo noise >&2; exit\" TERM; touch $tmp/begun
+  for _ in \$(seq 1000); do sleep 0.1; done'"
 rm -f "$tmp/begun"
 code=0
 timeout 50 "$parallel" "$long_build" "sh -c 'until [ -e $tmp/begun ]; do sleep 0.1; done; echo broken >&2; exit 4'" 2>"$tmp/err" || code=$?
