@@ -61,7 +61,7 @@ struct Finding {
   std::string step = {};   ///< name of the step that the case was running when the problem occurred
   std::string audit = {};  ///< name of the audit that made the finding; empty if no audit did
   /// True if data is lost or damaged, or differs between nodes. Such a finding is valid even if the nodes
-  /// lagged behind the accelerated lab clock. This field is not written to the result files.
+  /// lagged behind the accelerated lab clock.
   bool of_data = false;
   /// The wording that earlier releases had for this finding, if `text` differs from it. Patterns in bug.toml
   /// and expected.toml match either text.
@@ -230,6 +230,8 @@ struct KernelInfo {
   std::vector<std::string> series;  ///< file names of the patches applied, in order
   std::string hash;                 ///< cache key of the kernel build
   std::string description = {};  ///< description of the kernel build; empty in the results of older releases
+  /// The git commit of a source tree, with "-dirty" if files were edited. It is empty for other sources.
+  std::string commit = {};
   bool operator==(const KernelInfo&) const = default;
 };
 
