@@ -19,6 +19,10 @@ struct Requirements {
   std::vector<std::string> mount{};             ///< mount options of the volumes
   int cpus = 0;                                 ///< CPUs of each node; 0: those of the topology
   uint64_t memory = 0;                          ///< bytes of RAM of each node; 0: those of the topology
+  uint64_t disk_size = 0;                       ///< bytes of each volume; 0: those of the topology
+  std::string disk_image{};   ///< the absolute path of a raw image or an o2image dump for volume 0
+  std::string heartbeat{};    ///< o2cb's disk heartbeat: "local" or "global"; empty: that of the volume
+  bool o2cb_service = false;  ///< the nodes have the o2cb service and its configuration files
 
   /// Adds further requirements. Where both have a value, `more` wins.
   void add(const Requirements& more);

@@ -42,6 +42,8 @@ struct Topology {
 
   std::string name = "three-node";  ///< file name without .toml
   fs::path file;                    ///< the source file; empty for a topology built in code
+  std::string converted_toml;  ///< the topology as TOML if `file` has another format, such as cluster.conf
+  std::vector<std::string> warnings;  ///< where the cluster differs from the user's files or options
 
   std::string cluster = "lab";  ///< [cluster] name: 1..16 letters and digits (OCFS2_CLUSTER_NAME_LEN)
   int nodes = 3;                ///< [cluster] nodes: 1..16
@@ -59,16 +61,18 @@ struct Topology {
   bool host_power = false;  ///< [node] host_power: nodes can use the power switch (cluster/host_power.h)
   bool watchdog = false;    ///< [node] watchdog: nodes have an i6300esb watchdog, whose expiry kills them
 
-  uint64_t disk_size = 512ULL << 20;  ///< [disk] size: bytes of each volume, 64 MiB..1 TiB, whole MiB
+  uint64_t disk_size = 512ULL << 20;  ///< [disk] size: bytes of each volume, 64 MiB..16 TiB, whole MiB
   int volumes = 1;                    ///< [disk] volumes: shared disks, 1..4
   int slots = 4;       ///< [disk] slots: node slots of each volume, nodes..255 (OCFS2_MAX_SLOTS)
   std::string format;  ///< [disk] format: extra mkfs options, such as "-b 1024 -C 65536"
   std::string file_system = "ocfs2";  ///< [disk] file_system: one of StackRow::file_systems
   std::string storage = "plain";      ///< [disk] storage: a set-up of storage/storage.h
+  std::string gfs2_name;              ///< the name of volume 0 in its GFS2 lock table; empty: volume0
+  bool local_volumes = false;         ///< the volumes are formatted for one node, and use no cluster stack
 
   /// [node] modules, packages, cmdline and config, and [disk] mount. Use require() to add to them.
   Requirements requirements;
-  /// Adds requirements. Their number of CPUs and their memory replace `vcpus` and `memory`.
+  /// Adds requirements. Their CPUs, memory and disk size replace `vcpus`, `memory` and `disk_size`.
   void require(const Requirements& more);
 
   Duration token = 5s;               ///< [dlm] token: corosync's token timeout, 1 s..2 min
