@@ -6,10 +6,10 @@
 
 #include "caseapi/case_stacks.h"
 #include "caseapi/case_storage.h"
+#include "caseapi/topology_file.h"
 #include "cluster/requirements_text.h"
 #include "kernel/kernel_ref.h"
 #include "stack/stack.h"
-#include "stack/topology_file.h"
 
 namespace o2lab {
 

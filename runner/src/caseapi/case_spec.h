@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -26,6 +27,15 @@ const char* name_of(Selection selection);
 
 /// The suite of the cases that reproduce a kernel bug (cases/bugs/).
 inline constexpr const char* kBugSuite = "Bug";
+
+/// The value of a setting, as a user wrote it in a script's header, a topology file or an option.
+struct SettingValue {
+  std::string name;  ///< the name of the setting, such as "Nodes"
+  std::string text;
+  std::string place = {};   ///< the start of an error message: "steps.sh:3: Nodes", "--nodes"
+  fs::path directory = {};  ///< where a relative path starts; empty: the current directory
+  bool is_in_header = false;
+};
 
 /// Everything that a case declares. The lab builds the cluster from it, so a case body needs no setup code.
 /// The options below (Nodes(), Until(), …) set these fields.
@@ -70,8 +80,10 @@ struct CaseSpec {
   std::string storage;
   std::set<std::string> excluded_storages;  ///< set-ups on which the case has no variant
   Requirements requirements;                ///< added to those of the topology; see NeedsModules()
-  std::string declaration_error;  ///< the first invalid requirement, reported when the case is selected
-  bool manual = false;            ///< true for the cluster of `o2lab up`, which runs no case body
+  std::string declaration_error;       ///< the first invalid requirement, reported when the case is selected
+  bool manual = false;                 ///< true for the cluster of `o2lab up`, which runs no case body
+  std::vector<SettingValue> settings;  ///< the settings of a script and of the command line, in that order
+  std::optional<Duration> time_limit;  ///< the time limit of a script or a reproducer; empty: its default
 
   bool reproduces_bug() const { return suite == kBugSuite; }
 };

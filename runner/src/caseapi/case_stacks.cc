@@ -10,9 +10,9 @@
 #include "base/strings.h"
 #include "caseapi/case_storage.h"
 #include "caseapi/series_parts.h"
+#include "caseapi/topology_file.h"
 #include "stack/file_systems.h"
 #include "stack/stack.h"
-#include "stack/topology_file.h"
 #include "storage/storage.h"
 
 namespace o2lab {

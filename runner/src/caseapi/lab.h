@@ -294,6 +294,6 @@ class Lab {
 }  // namespace o2lab
 
 // Every case gets the shared steps and time windows through this header.
-#include "caseapi/steps.h"    // IWYU pragma: export
+#include "caseapi/steps.h"  // IWYU pragma: export
+#include "caseapi/topology_file.h"
 #include "caseapi/windows.h"  // IWYU pragma: export
-#include "stack/topology_file.h"

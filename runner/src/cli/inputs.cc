@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "stack/topology_file.h"
+#include "caseapi/topology_file.h"
 
 namespace o2lab {
 

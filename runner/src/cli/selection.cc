@@ -13,6 +13,7 @@
 #include "caseapi/case_stacks.h"
 #include "caseapi/case_storage.h"
 #include "caseapi/servers.h"
+#include "caseapi/topology_file.h"
 #include "cli/case_names.h"
 #include "cli/case_requirements.h"
 #include "cli/command.h"
@@ -26,7 +27,6 @@
 #include "script/reproducer_case.h"
 #include "script/script_case.h"
 #include "stack/stack.h"
-#include "stack/topology_file.h"
 #include "storage/storage.h"
 
 namespace o2lab {

@@ -5,11 +5,11 @@
 
 #include "base/error.h"
 #include "base/installed.h"
+#include "caseapi/topology_file.h"
 #include "cli/remote_host.h"
 #include "kernel/builds.h"
 #include "kernel/node_builds.h"
 #include "script/suite_case.h"
-#include "stack/topology_file.h"
 #include "worker/remote_command.h"
 
 namespace o2lab {

@@ -15,11 +15,11 @@
 #include "base/valid_text.h"
 #include "bash/script_syntax.h"
 #include "bugs/expected_failures.h"
+#include "caseapi/topology_file.h"
 #include "cli/plan.h"
 #include "cli/schedule_file.h"
 #include "cluster/topology.h"
 #include "script/script_case.h"
-#include "stack/topology_file.h"
 #include "suite/suite_image.h"
 #include "suite/suite_report.h"
 

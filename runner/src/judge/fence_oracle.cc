@@ -147,9 +147,19 @@ void FenceOracle::stop_expecting(int node) {
 }
 
 bool FenceOracle::expects_death(int node) const {
+  return pending_expectation(node).has_value();
+}
+
+std::optional<size_t> FenceOracle::pending_expectation(int node) const {
   const std::lock_guard lock(mutex_);
-  return std::any_of(expectations_.begin(), expectations_.end(),
-                     [&](const Expectation& e) { return e.awaits(node); });
+  for (size_t index = 0; index < expectations_.size(); ++index)
+    if (expectations_[index].awaits(node)) return index;
+  return std::nullopt;
+}
+
+void FenceOracle::restart_window_of(size_t index) {
+  const std::lock_guard lock(mutex_);
+  if (Expectation& one = expectations_.at(index); !one.met) one.since = Clock::now();
 }
 
 FenceOracle::Expectation FenceOracle::expectation(size_t index) const {

@@ -103,6 +103,10 @@ class FenceOracle {
   void stop_expecting(int node);
   /// True if a death of this node is still expected.
   bool expects_death(int node) const;
+  /// Returns the index of the oldest expectation that a death of this node would fulfil.
+  std::optional<size_t> pending_expectation(int node) const;
+  /// Restarts the time window of one expectation, unless a death has fulfilled it.
+  void restart_window_of(size_t index);
 
   Expectation expectation(size_t index) const;
   /// Returns the finding for an expected death that did not happen.

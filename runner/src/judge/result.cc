@@ -66,6 +66,8 @@ const char* name_of(FindingKind kind) {
       return "missing_finding";
     case FindingKind::lab:
       return "lab";
+    case FindingKind::setup:
+      return "setup";
   }
   return "note";
 }
@@ -130,11 +132,22 @@ ClusterSettings cluster_settings(const Topology& topology, int nodes) {
           topology.storage == Topology().storage ? "" : topology.storage};
 }
 
+const char* CaseResult::label(const Finding& finding) const {
+  if (finding.kind == FindingKind::setup) return "SETUP";
+  // After an infrastructure error, no finding says anything about the kernel.
+  const bool has_own_class = finding.failure != FailureClass::none && failure != FailureClass::infra;
+  return name_of(has_own_class ? finding.failure : failure);
+}
+
+const char* CaseResult::label() const {
+  return messages.empty() ? name_of(failure) : label(messages.front());
+}
+
 std::string CaseResult::reason() const {
   if (messages.empty()) return name_of(failure);
   const std::string& text = messages.front().text;
   const std::string first = text.substr(0, text.find('\n'));
-  return failure == FailureClass::none ? first : fmt::format("{}: {}", name_of(failure), first);
+  return failure == FailureClass::none ? first : fmt::format("{}: {}", label(), first);
 }
 
 std::string case_dir_name(const std::string& full_name) {

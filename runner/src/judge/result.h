@@ -39,6 +39,7 @@ enum class FindingKind {
   audit,            ///< an audit found something wrong
   missing_finding,  ///< an audit did not find what the case expects
   lab,              ///< the test infrastructure failed
+  setup,            ///< the case could not run as the user has set it up
 };
 
 const char* name_of(FindingKind kind);
@@ -66,6 +67,9 @@ struct Finding {
   /// The wording that earlier releases had for this finding, if `text` differs from it. Patterns in bug.toml
   /// and expected.toml match either text.
   std::string legacy_text = {};
+  /// The source of this finding, which may differ from that of the case's other findings. It is `none` for a
+  /// remark, and in the results of older releases.
+  FailureClass failure = FailureClass::none;
   bool operator==(const Finding&) const = default;
   /// Returns the source location, such as "cases/fencing.cc:31", or an empty string if there is none.
   std::string place() const;
@@ -207,7 +211,11 @@ struct CaseResult {
   bool counts_as_failure() const { return verdict == Verdict::fail && !unexpected_pass; }
   /// True if the result is a pass or a fail, as opposed to a skip or an infrastructure error.
   bool has_verdict() const { return verdict == Verdict::pass || verdict == Verdict::fail; }
-  /// Failure class and first message in one line, e.g. "KERNEL: possible recursive locking"; only the class
+  /// Returns the label of one of the case's findings: KERNEL, CASE, TIMEOUT, SETUP or INFRA.
+  const char* label(const Finding& finding) const;
+  /// Returns the label of the first finding.
+  const char* label() const;
+  /// Label and first message in one line, e.g. "KERNEL: possible recursive locking"; only the class
   /// if there is no message.
   std::string reason() const;
 };

@@ -34,9 +34,10 @@ std::optional<Duration> duration_or_none(const json& in, const char* key) {
 
 FindingKind finding_kind_named(const std::string& name) {
   using Kind = FindingKind;
-  return enum_from_json_name(name, {Kind::note, Kind::check, Kind::timeout, Kind::interval,
-                                    Kind::kernel_report, Kind::missing_report, Kind::death,
-                                    Kind::missing_death, Kind::audit, Kind::missing_finding, Kind::lab});
+  return enum_from_json_name(
+      name,
+      {Kind::note, Kind::check, Kind::timeout, Kind::interval, Kind::kernel_report, Kind::missing_report,
+       Kind::death, Kind::missing_death, Kind::audit, Kind::missing_finding, Kind::lab, Kind::setup});
 }
 
 void to_json(json& out, const Finding& f) {

@@ -7,9 +7,9 @@
 #include "base/host_limits.h"
 #include "base/paths.h"
 #include "caseapi/servers.h"
+#include "caseapi/topology_file.h"
 #include "kernel/custom_kernels.h"
 #include "kernel/kernel_ref.h"
-#include "stack/topology_file.h"
 #include "worker/host_info.h"
 
 namespace o2lab {

@@ -5,7 +5,7 @@
 
 #include <thread>
 
-#include "stack/topology_file.h"
+#include "caseapi/topology_file.h"
 
 namespace o2lab {
 namespace admission_test {

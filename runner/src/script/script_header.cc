@@ -13,11 +13,11 @@
 #include "base/pattern.h"
 #include "base/strings.h"
 #include "caseapi/case_spec.h"
+#include "caseapi/topology_file.h"
 #include "cluster/topology.h"
 #include "script/script_failure.h"
 #include "script/script_requirements.h"
 #include "stack/stack.h"
-#include "stack/topology_file.h"
 #include "storage/storage.h"
 
 namespace o2lab {

@@ -4,11 +4,11 @@
 
 #include "base/refusal_for_test.h"
 #include "caseapi/case_stacks.h"
+#include "caseapi/topology_file.h"
 #include "cluster/requirements_text.h"
 #include "script/script_case.h"
 #include "script/script_header.h"
 #include "stack/stack.h"
-#include "stack/topology_file.h"
 
 namespace o2lab {
 namespace script_requirements_test {

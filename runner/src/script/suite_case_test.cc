@@ -6,8 +6,8 @@
 
 #include "base/refusal_for_test.h"
 #include "base/temporary_dir.h"
+#include "caseapi/topology_file.h"
 #include "script/suite_nodes.h"
-#include "stack/topology_file.h"
 #include "suite/suite_image.h"
 
 namespace o2lab {

@@ -4,8 +4,8 @@
 
 #include "base/error.h"
 #include "base/temporary_dir.h"
+#include "caseapi/topology_file.h"
 #include "stack/stack.h"
-#include "stack/topology_file.h"
 
 namespace o2lab {
 namespace dlm_stack_test {

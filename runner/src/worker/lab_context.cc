@@ -7,9 +7,9 @@
 
 #include "base/paths.h"
 #include "caseapi/case_stacks.h"
+#include "caseapi/topology_file.h"
 #include "kernel/custom_kernels.h"
 #include "stack/o2cb_script.h"
-#include "stack/topology_file.h"
 #include "vm/libvirt_hypervisor.h"
 #include "worker/host_info.h"
 

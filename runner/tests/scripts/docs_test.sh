@@ -110,7 +110,7 @@ problems_of_list() {
 strings_in_function() { sed -n "/$2/,/^}/p" "runner/src/$1" | grep -oE '"[^"]*"' | tr -d '"'; }
 
 list_topology_keys() {
-  sed -n '/topology_toml_sections() {/,/^}/p' runner/src/stack/topology_file.cc | tr -d ' \n' | grep -oE '\{"[a-z0-9]+",\{[^}]*' |
+  sed -n '/topology_toml_sections() {/,/^}/p' runner/src/caseapi/topology_file.cc | tr -d ' \n' | grep -oE '\{"[a-z0-9]+",\{[^}]*' |
     tr -d '{"' | awk -F, '{ for (i = 2; i <= NF; i++) print $1 "." $i }'
 }
 

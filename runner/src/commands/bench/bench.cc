@@ -10,6 +10,7 @@
 #include "base/paths.h"
 #include "base/temporary_dir.h"
 #include "base/valid_text.h"
+#include "caseapi/topology_file.h"
 #include "cli/command.h"
 #include "cli/prepare_run.h"
 #include "commands/bench/bench_clock.h"
@@ -21,7 +22,6 @@
 #include "kernel/node_builds.h"
 #include "report/json.h"
 #include "run/run_trials.h"
-#include "stack/topology_file.h"
 
 namespace o2lab {
 

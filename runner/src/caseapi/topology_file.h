@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Reads and validates the topology files of lab/. Validation needs the table of stacks.
+// Reads and validates the topology files of lab/.
 #pragma once
 
 #include <string>
