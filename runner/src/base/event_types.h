@@ -139,6 +139,12 @@ inline constexpr EventType kCpuSlowOff{event_source::kFault, "cpu_slow_off"};
 inline constexpr EventType kNetworkFault{event_source::kFault, "network_fault"};
 /// A network fault ends.
 inline constexpr EventType kNetworkFaultOver{event_source::kFault, "network_fault_over"};
+/// A fault starts to wait for its trigger.
+inline constexpr EventType kTriggerArmed{event_source::kFault, "trigger_armed"};
+/// The message or the disk write that a fault has waited for occurs.
+inline constexpr EventType kTriggerFired{event_source::kFault, "trigger_fired"};
+/// A held message is delivered.
+inline constexpr EventType kMessageReleased{event_source::kFault, "message_released"};
 
 // The path from one node to a shared disk.
 /// The node's path to the shared disk starts to block all requests.

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
@@ -31,6 +32,10 @@ namespace o2lab {
 class History;
 struct HistoryPlan;
 class Lab;
+class FaultTrigger;
+class NodeRole;
+class TriggeredFault;
+class TriggerEngine;
 
 /// A node death that the case expects; see Lab::expect_fence().
 class ExpectedFence {
@@ -195,6 +200,16 @@ class Lab {
   /// of the power cut once the node's stack is configured again.
   TimePoint reset(Node& node);
 
+  // The following faults wait for a message or a disk write, and need caseapi/triggers.h. They return at
+  // once. A trigger that never fires fails the case.
+  /// Cuts the power of `victim` at the trigger.
+  TriggeredFault kill_at(const FaultTrigger& trigger, const NodeRole& victim);
+  /// Holds the message, and all later ones from its sender to its receiver, until they are released.
+  TriggeredFault hold_at(const FaultTrigger& trigger);
+  /// Runs `steps` as the section in which `o2lab sweep` kills a node. Returns that node's number, or 0.
+  int sweep_section(const std::function<void()>& steps);
+  TriggerEngine& triggers();
+
   /// Waits until `predicate` holds, and throws ErrorKind::timeout after `limit`. The predicate is evaluated
   /// after every event, and every 100 ms.
   void wait_until(const std::string& what, Duration limit, const WaitHub::Predicate& predicate);
@@ -289,6 +304,8 @@ class Lab {
   LinkFaults link_faults_{[this](int from, int to, const LinkPolicy& policy) {
     cluster_.network().set_policy(from, to, policy);
   }};
+  std::once_flag triggers_created_;
+  std::shared_ptr<TriggerEngine> triggers_;  ///< declared last, because its thread uses the other members
 };
 
 }  // namespace o2lab

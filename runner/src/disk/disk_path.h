@@ -63,6 +63,8 @@ class DiskPath {
   /// Loses all held writes and every later one: calls lose_writes(), then removes all other faults.
   virtual void discard_all_writes() = 0;
   void drop() { discard_all_writes(); }  ///< earlier name
+  /// Makes each write wait for the decision of the server at `socket`, until that closes the connection.
+  virtual void watch_writes(const fs::path& socket) = 0;
 
  protected:
   DiskPath() = default;

@@ -293,6 +293,11 @@ void NbdkitDiskPath::bypass_holds(bool on) {
   }
 }
 
+void NbdkitDiskPath::watch_writes(const fs::path& socket) {
+  const std::lock_guard lock(mutex_);
+  send_command("watch " + socket.native());
+}
+
 void NbdkitDiskPath::heal() {
   clear_all_faults(false);
 }

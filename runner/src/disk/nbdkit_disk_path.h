@@ -93,6 +93,7 @@ class NbdkitDiskPath final : public DiskPath {
   void heal() override;
   void lose_writes() override;
   void discard_all_writes() override;
+  void watch_writes(const fs::path& socket) override;
   bool hung() const override;
   bool faulty() const override;
 

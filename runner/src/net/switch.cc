@@ -158,6 +158,19 @@ void Switch::set_frame_observer(std::function<void(Frame)> observer) {
   frame_observer_ = std::move(observer);
 }
 
+void Switch::set_frame_filter(FrameFilter filter) {
+  const std::lock_guard lock(mutex_);
+  frame_filter_ = std::move(filter);
+}
+
+void Switch::inject_frame(int from, Frame frame) {
+  const std::lock_guard lock(mutex_);
+  const size_t in = port_index_of(from);
+  route(in, frame, Clock::now());
+  send_queued_frames(*ports_[in]);
+  delayed_frames_.arm_timer();
+}
+
 void Switch::run() noexcept {
   std::array<epoll_event, 32> events{};
   int timeout_ms = -1;
@@ -198,10 +211,22 @@ void Switch::forward_from_port(size_t index) {
       ++port.stats.frames;
       port.stats.bytes += frame.size();
       if (frame_observer_) frame_observer_(frame);
-      route(index, frame, now);
+      filter_and_route(index, frame, now);
     }
   }
   send_queued_frames(port);
+}
+
+void Switch::filter_and_route(size_t in, Frame frame, TimePoint now) {
+  PortState& from = *ports_[in];
+  const auto replacement = frame_filter_ ? frame_filter_(from.node, frame) : std::nullopt;
+  if (!replacement) return route(in, frame, now);
+  if (!replacement->empty()) {
+    route(in, *replacement, now);
+    send_queued_frames(from);  // the queue only refers to the bytes
+  }
+  if (capture_)
+    capture_->add_frame(from.capture_interface, to_ns(now) + wall_offset_ns(), frame, kStoppedFrameComment);
 }
 
 void Switch::route(size_t in, Frame frame, TimePoint now) {

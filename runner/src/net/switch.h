@@ -40,6 +40,9 @@ class FairMutex {
 };
 using TurnMutex = FairMutex;  ///< name in earlier releases
 
+/// The comment in the capture on a frame that the filter has stopped.
+inline constexpr const char* kStoppedFrameComment = "stopped by a trigger";
+
 /// Where a node connects to the switch.
 struct Port {
   int node = 0;
@@ -96,6 +99,13 @@ class Switch {
   /// Calls `observer` on the switch's thread with every frame that arrives. It must not call the switch. An
   /// empty function removes the observer, which is not called again after that.
   void set_frame_observer(std::function<void(Frame)> observer);
+  /// Returns nothing to forward a frame unchanged, or else the frame to forward instead, which may be empty.
+  using FrameFilter = std::function<std::optional<std::vector<std::byte>>(int from, Frame)>;
+  /// Like set_frame_observer(), but the filter can stop frames. It runs before the link policies. The
+  /// triggers of a case own this filter.
+  void set_frame_filter(FrameFilter filter);
+  /// Forwards a frame as if node `from` had sent it now. The observer and the filter do not see it.
+  void inject_frame(int from, Frame frame);
 
  private:
   struct LinkState {
@@ -119,6 +129,7 @@ class Switch {
   void run() noexcept;
   /// Forwards the frames that wait at one port, at most one batch.
   void forward_from_port(size_t index);
+  void filter_and_route(size_t in, Frame frame, TimePoint now);
   void route(size_t in, Frame frame, TimePoint now);
   /// Queues a frame for port `to`; if the link has a policy, applies it and adds the result to `comment`.
   void forward_to_port(size_t in, size_t to, Frame frame, TimePoint now, std::string& comment) {
@@ -154,6 +165,7 @@ class Switch {
   uint64_t seed_ = 0;
   std::unique_ptr<PcapngWriter> capture_;
   std::function<void(Frame)> frame_observer_;
+  FrameFilter frame_filter_;
   TimePoint last_flush_;
   std::string capture_error_;  // set by the thread, reported after mutex_ is unlocked
   std::thread thread_;
