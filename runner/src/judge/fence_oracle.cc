@@ -157,11 +157,6 @@ std::optional<size_t> FenceOracle::pending_expectation(int node) const {
   return std::nullopt;
 }
 
-void FenceOracle::restart_window_of(size_t index) {
-  const std::lock_guard lock(mutex_);
-  if (Expectation& one = expectations_.at(index); !one.met) one.since = Clock::now();
-}
-
 FenceOracle::Expectation FenceOracle::expectation(size_t index) const {
   const std::lock_guard lock(mutex_);
   return expectations_.at(index);

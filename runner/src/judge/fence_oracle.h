@@ -105,8 +105,6 @@ class FenceOracle {
   bool expects_death(int node) const;
   /// Returns the index of the oldest expectation that a death of this node would fulfil.
   std::optional<size_t> pending_expectation(int node) const;
-  /// Restarts the time window of one expectation, unless a death has fulfilled it.
-  void restart_window_of(size_t index);
 
   Expectation expectation(size_t index) const;
   /// Returns the finding for an expected death that did not happen.
