@@ -6,6 +6,7 @@
 #include "base/pattern.h"
 #include "caseapi/case_spec.h"
 #include "console/kernel_report.h"
+#include "storage/storage.h"
 
 namespace o2lab {
 
@@ -77,7 +78,16 @@ const Bug* match_known_race(const std::vector<Bug>& bugs, const CaseResult& resu
 
 bool always_reproduces(const Bug& bug, const CaseResult& result) {
   // A reproducer with patches of its own needs them to widen a race, and other storage may hide a bug.
-  return bug.reproduction_rate >= 1 && bug.bad_kernel.patches.empty() && result.full_name() == bug.case_name;
+  const std::string name = result.full_name();
+  if (bug.reproduction_rate < 1 || !bug.bad_kernel.patches.empty() ||
+      !split_storage_suffix(name).storage.empty())
+    return false;
+  if (is_case_or_variant_of(name, bug.case_name)) return true;
+  // A pattern with wildcards names cases that may fail, and so does any pattern of a bug that the lab fixes.
+  return bug.is_unfixed && (std::ranges::count(bug.other_affected_case_patterns, name) > 0 ||
+                            std::ranges::any_of(bug.further_symptoms, [&](const FurtherSymptom& further) {
+                              return !further.retry && std::ranges::count(further.case_patterns, name) > 0;
+                            }));
 }
 
 }  // namespace o2lab

@@ -5,7 +5,6 @@
 #include <toml++/toml.h>
 
 #include <algorithm>
-#include <set>
 
 #include "base/error.h"
 #include "base/pattern.h"
@@ -179,7 +178,7 @@ void ExpectedFailures::apply_to_result(CaseResult& result, const fs::path& run_d
   const std::string name = result.full_name();
   const bool passed = result.verdict == Verdict::pass;
   const Entry* entry = entry_for(name, result.flavour);
-  const KernelBugs bugs = bug_lookup_ ? bug_lookup_(result.flavour) : KernelBugs();
+  const KernelBugs bugs = bugs_of_nodes(result);
   const std::vector<BugMatch> met = match_bugs(bugs.possible, result, run_dir);
   const auto own = std::ranges::find_if(
       met, [&](const BugMatch& one) { return is_case_or_variant_of(name, one.bug->case_name); });
@@ -215,13 +214,20 @@ void ExpectedFailures::apply_to_result(CaseResult& result, const fs::path& run_d
 
 std::string ExpectedFailures::known_race_in(const CaseResult& result, const fs::path& run_dir) const {
   if (!bug_lookup_ || result.verdict != Verdict::fail || is_expected_failure(result, run_dir)) return "";
-  std::set<std::string> flavours{result.flavour};
-  for (const auto& [node, flavour] : result.kernels) flavours.insert(flavour);
-  for (const std::string& flavour : flavours) {
-    const KernelBugs bugs = bug_lookup_(flavour);
-    if (const Bug* bug = match_known_race(bugs.possible, result, run_dir)) return bug->id;
-  }
-  return "";
+  const KernelBugs bugs = bugs_of_nodes(result);
+  const Bug* bug = match_known_race(bugs.possible, result, run_dir);
+  return bug != nullptr ? bug->id : "";
+}
+
+KernelBugs ExpectedFailures::bugs_of_nodes(const CaseResult& result) const {
+  if (!bug_lookup_) return {};
+  KernelBugs out = bug_lookup_(result.flavour);
+  // A pass of a mixed cluster does not show that a bug has gone from one of its kernels.
+  if (result.verdict == Verdict::pass) return result.kernels.empty() ? out : KernelBugs();
+  for (const auto& [node, flavour] : result.kernels)
+    for (Bug& bug : bug_lookup_(flavour).possible)
+      if (std::ranges::count(out.possible, bug.id, &Bug::id) == 0) out.possible.push_back(std::move(bug));
+  return out;
 }
 
 }  // namespace o2lab

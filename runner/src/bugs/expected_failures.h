@@ -78,6 +78,7 @@ class ExpectedFailures {
     std::string reason_with_link() const { return reason + " (" + link + ")"; }
   };
   const Entry* entry_for(const std::string& full_name, const std::string& flavour) const;
+  KernelBugs bugs_of_nodes(const CaseResult& result) const;
   bool is_installed_package_affected(const Entry& entry) const;
   void apply_entry_to_result(const Entry& entry, const std::vector<BugMatch>& bugs, CaseResult& result) const;
   std::vector<Entry> entries_;

@@ -250,6 +250,29 @@ TEST(ExpectedFailures, PassOfAReproducerFailsOnlyOnARecordedKernel) {
   EXPECT_EQ(pass_on(true), result(Verdict::pass));
 }
 
+TEST(ExpectedFailures, EachCaseThatAnUnfixedBugNamesMustFailOnARecordedKernel) {
+  Bug bug = bug_with("Fencing.Own", "it s.id");
+  bug.is_unfixed = true;
+  bug.other_affected_case_patterns = {"Fencing.Other", "Fencing.Some*"};
+  bug.further_symptoms = {{{"Fencing.Also"}}, {.case_patterns = {"Fencing.Race"}, .retry = true}};
+  const auto must_fail = [&](const char* name) {
+    CaseResult one = result(Verdict::pass, name);
+    knowing(bug, true).apply_to_result(one);
+    return one.unexpected_pass;
+  };
+  for (const char* name : {"Own", "Own/dlm", "Other", "Also"}) EXPECT_TRUE(must_fail(name)) << name;
+  for (const char* name : {"Something", "Race", "Unrelated"}) EXPECT_FALSE(must_fail(name)) << name;
+}
+
+TEST(ExpectedFailures, BugOfOneNodesKernelIsExcused) {
+  const ExpectedFailures known = knowing(bug_with("Fencing.Hung", "it s.id"));
+  CaseResult one = result(Verdict::fail);
+  one.flavour = "patched";
+  EXPECT_FALSE(known.is_expected_failure(one));
+  one.kernels[2] = "lab";
+  EXPECT_TRUE(known.is_expected_failure(one));
+}
+
 TEST(ExpectedFailures, FurtherSymptomNeedsItsLogLineAndHoldsInANamedCase) {
   const TemporaryDir run(fs::temp_directory_path());
   Bug bug = bug_with("Failover.Kill", "other");

@@ -16,6 +16,7 @@ namespace o2lab {
 namespace {
 
 bool all_fixes_are_required = false;
+std::set<std::string> required_fixes;
 std::optional<KernelBuild> kernel_that_decides_steps;
 
 std::string source_field(const KernelBuild& kernel, const char* key) {
@@ -72,8 +73,8 @@ KernelBugs bugs_of_kernel(const KernelBuild& kernel, const std::vector<Bug>& bug
   // The purpose of a build without one fix is to show its bug.
   const auto omitted = kernel.info.value("without", std::set<std::string>());
   const auto may_lack_fix = [&](const Bug& bug) {
-    return !bug.fix_number.empty() && !all_fixes_are_required && !omitted.contains(bug.fix_number) &&
-           !(out.is_recorded && is_newer_than_bug(kernel, bug));
+    return !bug.fix_number.empty() && !all_fixes_are_required && !required_fixes.contains(bug.fix_number) &&
+           !omitted.contains(bug.fix_number) && !(out.is_recorded && is_newer_than_bug(kernel, bug));
   };
   for (const Bug& bug : bugs) {
     if (fixes.contains(bug.fix_number)) {
@@ -110,6 +111,10 @@ void require_all_fixes(bool required) {
 
 bool are_all_fixes_required() {
   return all_fixes_are_required;
+}
+
+void require_fixes_of(const KernelBuild& reference) {
+  required_fixes = fixes_in(reference);
 }
 
 void omit_steps_as_on(std::optional<KernelBuild> kernel) {

@@ -48,6 +48,16 @@ TEST(KernelBugs, StrictModeKeepsOnlyUnfixedBugs) {
   require_all_fixes(false);
 }
 
+TEST(KernelBugs, FixOfTheReferenceKernelIsRequired) {
+  KernelBuild reference;
+  reference.info["present_fixes"] = {"0001"};
+  require_fixes_of(reference);
+  EXPECT_FALSE(may_have(kFixed, "{}"));
+  reference.info.clear();
+  require_fixes_of(reference);
+  EXPECT_TRUE(may_have(kFixed, "{}"));
+}
+
 TEST(KernelBugs, VersionsAndOptionsLimitABug) {
   constexpr const char* kTree = R"({"source": {"kind": "tree", "base": "6.12"}})";
   EXPECT_TRUE(may_have(kUnfixed + "since = '6.5'\nbefore = '6.13'", kTree));

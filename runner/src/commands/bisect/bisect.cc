@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/paths.h"
 #include "base/pattern.h"
+#include "bugs/kernel_bugs.h"
 #include "cli/case_names.h"
 #include "cli/case_requirements.h"
 #include "cli/prepare_run.h"
@@ -22,6 +23,8 @@
 namespace o2lab {
 
 namespace {
+
+constexpr const char* kRebuildAdvice = "run the command again";
 
 const RegisteredCase& only_case_matching(const std::string& name) {
   const RegisteredCase* out = nullptr;
@@ -74,6 +77,12 @@ int run_bisect_trials(BisectStrategy& strategy, const BisectRequest& request, Ru
     const Strategy::Conclusion conclusion = strategy.conclude_search(result_line);
     if (!conclusion.remark.empty()) fmt::print(stderr, "o2lab: {}\n", conclusion.remark);
     return stop.raised() ? kInterrupted : conclusion.code.value_or(1);
+  }
+  // Otherwise a case would omit the step that shows the missing fix, and pass at the bad end.
+  if (const StepKernel* good = request.searches_for_fix ? strategy.build_good_end() : nullptr) {
+    const auto modules = load_module_prefixes(KernelRef(good->build).dir(options.repository), kRebuildAdvice)
+                             .at(static_cast<size_t>(good->prefix));
+    require_fixes_of(read_kernel(modules.dir, modules.flavour, kRebuildAdvice));
   }
   options.flavour = first->build;
   options.topology = request.topology;
@@ -132,7 +141,7 @@ int run_bisect(const BisectOptions& options, const StopFd& stop) {
     const KernelRef link = links.add_link_for_step(std::to_string(patches));
     builder.build_first_patches(kernel, series_steps.patches(), patches, run_dir / "bisect", link, progress);
     const KernelRef build = link.with_prefixes();
-    const auto prefixes = load_module_prefixes(build.dir(run.repository), "run the command again");
+    const auto prefixes = load_module_prefixes(build.dir(run.repository), kRebuildAdvice);
     return StepKernel{
         KernelRef(kernel).with_variant(fs::path(series_steps.last_patch_name(patches)).stem()).name(),
         build.name(), prefixes.at(patches == 0 ? 0 : 1).number == 0 ? 0 : 1};

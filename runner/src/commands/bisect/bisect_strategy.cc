@@ -34,6 +34,10 @@ const StepKernel* BisectStrategy::build_first_kernel() {
   return step ? &kernels_.at(patches_at(*step)) : nullptr;
 }
 
+const StepKernel* BisectStrategy::build_good_end() {
+  return search_->is_testable(0) ? build_step(0) : nullptr;
+}
+
 void BisectStrategy::on_start(WorkerPool& pool) {
   RunOptions options = options_;
   options.topology = request().topology;
@@ -131,22 +135,28 @@ std::optional<size_t> BisectStrategy::build_next_step() {
   };
   for (auto step = search_->next_step_to_test(cost); step && !stop_.raised();
        step = search_->next_step_to_test(cost)) {
-    const size_t patches = patches_at(*step);
     current_step_.reset();
-    if (!kernels_.contains(patches)) fmt::print("o2lab: building {}\n", series_steps_.step_name(patches));
-    std::fflush(stdout);
-    try {
-      // Show the progress of the first build only, because it may take many minutes.
-      if (!kernels_.contains(patches))
-        kernels_.emplace(patches, build_kernel_(patches, kernels_.empty() ? stdout : nullptr));
-      return current_step_ = step;
-    } catch (const Error& error) {
-      if (stop_.raised()) break;
-      if (error.kind() != ErrorKind::kernel) throw;
-      exclude_step(*step, error.what());
-    }
+    if (build_step(*step) != nullptr) return current_step_ = step;
   }
   return std::nullopt;
+}
+
+/// Returns null after an interrupt, or if the step does not compile. Such a step is excluded.
+const StepKernel* BisectStrategy::build_step(size_t step) {
+  const size_t patches = patches_at(step);
+  if (kernels_.contains(patches)) return &kernels_.at(patches);
+  fmt::print("o2lab: building {}\n", series_steps_.step_name(patches));
+  std::fflush(stdout);
+  try {
+    // Show the progress of the first build only, because it may take many minutes.
+    return &kernels_.emplace(patches, build_kernel_(patches, kernels_.empty() ? stdout : nullptr))
+                .first->second;
+  } catch (const Error& error) {
+    if (stop_.raised()) return nullptr;
+    if (error.kind() != ErrorKind::kernel) throw;
+    exclude_step(step, error.what());
+    return nullptr;
+  }
 }
 
 std::optional<Trial> BisectStrategy::next_trial(const Trial*) {

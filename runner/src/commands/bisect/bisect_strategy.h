@@ -38,6 +38,8 @@ class BisectStrategy : public Strategy {
 
   /// Builds the kernel for the first trial. Returns null if no trial is needed or possible.
   const StepKernel* build_first_kernel();
+  /// Returns null if the good end cannot be tested.
+  const StepKernel* build_good_end();
   /// Logs and saves the result of the search so far, and stores its text in `result_line`.
   Conclusion conclude_search(std::string& result_line);
 
@@ -65,6 +67,7 @@ class BisectStrategy : public Strategy {
   std::optional<bool> reproduces_target_failure(const BisectTrial& trial) const;
   void exclude_step(size_t step, const std::string& reason, Exclusion exclusion = Exclusion::permanent);
   std::optional<size_t> build_next_step();
+  const StepKernel* build_step(size_t step);
   std::string progress_text() const;
   /// True if the search found no passing step only because the steps nearer the good end were inconclusive.
   bool is_good_end_inconclusive(const NoisyBisect::Answer& answer) const {

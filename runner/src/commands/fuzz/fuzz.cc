@@ -69,7 +69,10 @@ int run_fuzz(const FuzzArguments& arguments, FuzzState state, const StopFd& stop
   if (!reference.empty()) ensure_kernel_built(run.repository, reference, stop, stdout);
   const KernelBuild kernel = load_kernel(run.repository, run.flavour);
   require_all_fixes(state.settings.is_strict);
-  if (arguments.known_file.empty())
+  if (!reference.empty()) require_fixes_of(load_kernel(run.repository, reference));
+  std::error_code ignored;
+  if (arguments.known_file.empty() ||
+      fs::equivalent(arguments.known_file, run.repository / "cases/fuzz-known.toml", ignored))
     known = known_fuzz_bugs_of(bugs_of_kernel(kernel, run.repository).possible);
   FuzzStrategy strategy(run, std::move(state),
                         {std::move(known), kernel, reference, stdout, arguments.until_fail});

@@ -12,6 +12,8 @@ namespace o2lab {
 
 namespace {
 
+constexpr const char* kShippedExpectedFile = "cases/expected.toml";
+
 std::optional<KernelBuild> kernel_if_built(const fs::path& repository, const std::string& flavour) {
   try {
     return load_kernel(repository, flavour);
@@ -23,7 +25,7 @@ std::optional<KernelBuild> kernel_if_built(const fs::path& repository, const std
 ExpectedFailures load_expected_failures_file(const RunArguments& options) {
   const fs::path& repository = options.run.repository;
   const fs::path file =
-      options.expected.empty() ? repository / "cases/expected.toml" : fs::path(options.expected);
+      options.expected.empty() ? repository / kShippedExpectedFile : fs::path(options.expected);
   std::error_code error;
   if (options.expected.empty() && !fs::exists(file, error)) return {};
   std::vector<std::string> cases;
@@ -51,7 +53,9 @@ ExpectedFailures expected_failures_for_run(const RunArguments& options) {
     const std::optional<KernelBuild> kernel = kernel_if_built(repository, flavour);
     return kernel ? refers_to_build(name, *kernel) : name == flavour;
   });
-  if (options.expected.empty() || options.known_bugs == "excuse")
+  std::error_code ignored;
+  if (options.expected.empty() || options.known_bugs == "excuse" ||
+      fs::equivalent(options.expected, repository / kShippedExpectedFile, ignored))
     expected.excuse_known_bugs([repository](const std::string& flavour) {
       const std::optional<KernelBuild> kernel = kernel_if_built(repository, flavour);
       return kernel ? bugs_of_kernel(*kernel, repository) : KernelBugs();

@@ -68,9 +68,11 @@ const RegisteredCase& PatchStrategy::case_named(const std::string& test) const {
 void PatchStrategy::on_start(WorkerPool& pool) {
   const RunResult& result = pool.result();
   run_dir_ = pool.run_dir();
-  const std::string run_key =
-      fmt::format("{} {} {} {} {}", result.kernel.hash, result.image_hash, result.accel,
-                  json_text(result.topology_values), are_all_fixes_required());
+  std::string run_key = fmt::format("{} {} {} {} {}", result.kernel.hash, result.image_hash, result.accel,
+                                    json_text(result.topology_values), are_all_fixes_required());
+  // The records of the known bugs decide which steps a case omits.
+  for (const Bug& bug : bugs_of_kernel(load_kernel(run_.repository, run_.flavour), run_.repository).possible)
+    run_key += fmt::format(" {:x}", std::hash<std::string>{}(read_file_or_empty(bug.toml_file)));
   size_t cached = 0;
   for (const RegisteredCase* one : options_.cases) {
     if (options_.is_suite) break;
