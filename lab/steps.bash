@@ -15,6 +15,7 @@ nodes() { o2lab_on nodes "$@"; }
 copy() { o2lab_run copy "$@"; }
 fault() { o2lab_run fault "$@"; }
 heal() { o2lab_run heal "$@"; }
+wait_fault() { o2lab_run wait_fault "$@"; }
 fuzz_program() { o2lab_run fuzz_program "$@"; }
 expect_death() { o2lab_run expect_death "$@"; }
 expect_report() { o2lab_run expect_report "$@"; }
@@ -112,6 +113,12 @@ o2lab_do_expect_death() {
   IFS=, builtin read -r -a _candidates <<<"$1"
   [[ $1 != *,* ]] || _candidates+=(--one-of)
   o2lab_do_fault expect-death "${_candidates[@]}" --cause "$2" --by "${o2lab_seconds}s"
+}
+
+o2lab_do_wait_fault() {
+  local o2lab_seconds
+  (($# == 1)) && o2lab_parse_seconds "$1" || o2lab_usage 'wait_fault SECONDS (such as 90, 90s or 2m)' || return
+  o2lab_do_fault wait --by "${o2lab_seconds}s"
 }
 
 o2lab_do_expect_report() {

@@ -12,6 +12,7 @@
 //   o2lab-control=SOCKET   accept one command per line, and reply with one line once it is in effect:
 //     set NUMBER RULE      add a rule, in the syntax of src/disk/disk_rule.h
 //     clear NUMBER|all     remove rules and release the requests that they hold
+//     watch SOCKET         ask the server at SOCKET before each write; see src/disk/watched_write.h
 //     state                reply "ok held=N most=N rules=N"; see RequestGate::HoldStats
 //
 // With multipath, a node connects once per path. The name of the export is the number of the path.
@@ -20,6 +21,7 @@
 // the number of requests that the client can have in flight (QEMU 7.2: 16, MAX_NBD_REQUESTS in block/nbd.c).
 // Flushes are never held.
 #include <nbdkit-filter.h>
+#include <sys/socket.h>
 
 #include <algorithm>
 #include <array>
@@ -39,6 +41,7 @@
 #include "base/lab_clock.h"
 #include "base/strings.h"
 #include "control.h"
+#include "disk/watched_write.h"
 #include "disk/write_cache.h"
 #include "gate.h"
 #include "nudger.h"
@@ -100,6 +103,21 @@ class StaleReadCaches {
 };
 StaleReadCaches stale_caches;
 
+std::mutex watcher_mutex;
+UniqueFd watcher;
+
+bool watcher_allows_write(uint64_t offset, std::span<const std::byte> content) {
+  const std::lock_guard lock(watcher_mutex);
+  if (!watcher) return true;
+  WatchedWrite write{offset};
+  std::copy_n(content.begin(), std::min(content.size(), write.head.size()), write.head.begin());
+  char is_allowed = 1;
+  if (::send(watcher.get(), &write, sizeof write, MSG_NOSIGNAL) < 0 ||
+      TEMP_FAILURE_RETRY(::recv(watcher.get(), &is_allowed, 1, 0)) != 1)
+    watcher.reset();
+  return is_allowed != 0;
+}
+
 void log_note(const std::string& text) {
   if (request_log) request_log->log_note(text);
 }
@@ -156,6 +174,11 @@ std::string handle_command(const std::string& command) noexcept {
   try {
     if (command.starts_with("set ")) return set_rule(command.substr(4));
     if (command.starts_with("clear ")) return clear_rule(command.substr(6));
+    if (command.starts_with("watch ")) {
+      const std::lock_guard lock(watcher_mutex);
+      watcher = connect_unix(command.substr(6));
+      return "ok";
+    }
     if (command == "state") {
       const RequestGate::HoldStats load = gate->hold_stats();
       return fmt::format("ok held={} most={} rules={}", load.held, load.max_held, load.rules);
@@ -252,7 +275,7 @@ int handle_request(void* handle, const NbdRequest& request, int* err, const Call
     *err = EIO;
     const RequestGate::RequestPermit pass =
         gate->admit_request(connection.path, request.write, request.offset, request.length);
-    if (pass) {
+    if (pass && (!request.write || watcher_allows_write(request.offset, request.content))) {
       std::optional<WriteCache::Write> write;
       if (request.write && write_cache)
         write.emplace(*write_cache, request.offset, request.length, (request.flags & NBDKIT_FLAG_FUA) != 0);

@@ -5,7 +5,7 @@
 #include <numeric>
 
 #include "judge/cost_metrics.h"
-#include "net/o2net_message_counter.h"
+#include "net/message_decoder.h"
 #include "stack/o2cb_script.h"
 
 namespace o2lab {
@@ -17,12 +17,15 @@ constexpr int kCostWarmUpRounds = 2;
 
 /// Returns the number of o2net messages that the nodes send during `work`.
 uint64_t count_o2net_messages(Switch& network, const std::function<void()>& work) {
-  O2netMessageCounter counter(o2cb_script::kPort);
-  network.set_frame_observer([&](Frame frame) { counter.add_frame(frame); });
+  MessageDecoder decoder;
+  uint64_t requests = 0;
+  network.set_frame_observer([&](Frame frame) {
+    for (const ClusterMessage& message : decoder.add_frame(frame)) requests += message.is_reply ? 0 : 1;
+  });
   Undo observer([&] { network.set_frame_observer({}); });
   work();
   observer.now();
-  return counter.messages();
+  return requests;
 }
 
 }  // namespace

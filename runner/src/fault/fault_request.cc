@@ -16,7 +16,7 @@ using Target = FaultKind::Target;
 
 static std::vector<FaultKind> build_fault_kind_table() {
   std::vector<FaultKind> kinds{
-      {"kill", Target::node, "cut the power", "", false},
+      {"kill", Target::node, "cut the power, at once or at a trigger", "", false},
       {"power-on", Target::node,
        "boot a node that is off and configure o2cb; in a lab started by `up`, also mount", "", false},
       {"power-cut", Target::all,
@@ -35,6 +35,9 @@ static std::vector<FaultKind> build_fault_kind_table() {
       {"drop", Target::link, "drop --percent of the frames", "--percent", true},
       {"delay", Target::link, "delay frames --by, plus or minus --jitter", "--by", true},
       {"reset-connections", Target::link, "answer TCP segments with a reset", "", true},
+      {"hold", Target::all, "hold the message that --before names, and those that follow it", "--before",
+       true},
+      {"wait", Target::all, "wait at most --by for the next trigger, and print its node", "--by", false},
   };
   for (const DiskAction& row : kDiskActions) {
     const char* needs = row.values == DiskAction::Values::delay  ? "--by"
@@ -64,7 +67,22 @@ bool has_option(const FaultRequest& request, const std::string& option) {
   return (option == "--by" && request.by) || (option == "--percent" && request.percent) ||
          (option == "--left" && request.left_mib) || (option == "--rate" && request.rate) ||
          (option == "--size" && request.size) || (option == "--text" && !trimmed(request.text).empty()) ||
-         (option == "--audit" && !request.audit.empty());
+         (option == "--before" && request.has_trigger()) || (option == "--audit" && !request.audit.empty());
+}
+
+void check_trigger_options(const FaultRequest& request) {
+  if (request.trigger != FaultTrigger() && request.name != "kill" && request.name != "hold")
+    fail(ErrorKind::input, "fault {}: the options of triggers apply only to the faults kill and hold",
+         request.name);
+  if (!request.has_trigger() && request.trigger.recovered_by({}) != FaultTrigger())
+    fail(ErrorKind::input, "fault {} {}: add --before, --after or --before-write", request.name,
+         request.trigger.options());
+  if (request.name == "hold" && !request.nodes.empty())
+    fail(ErrorKind::input, "fault hold: name the nodes with --from and --to");
+  if (request.trigger != FaultTrigger() && request.nodes.size() > 1)
+    fail(ErrorKind::input, "fault kill {}: name only one node", request.trigger.options());
+  if (request.has_trigger() && request.by)
+    fail(ErrorKind::input, "fault {}: --by has no effect: --for limits a hold", request.name);
 }
 
 void check_percent_in_range(const FaultRequest& request, double min, double max) {
@@ -86,9 +104,10 @@ const FaultKind& validate_fault_request(const FaultRequest& request) {
     fail(ErrorKind::input, "fault {}: unknown fault{}: use one of {}", request.name,
          nearest.empty() ? "" : " (" + nearest + "?)", fmt::join(names, ", "));
   }
+  check_trigger_options(request);
   if (kind->target == Target::all && !request.nodes.empty())
     fail(ErrorKind::input, "fault {}: this fault applies to all nodes: do not name a node", request.name);
-  if (kind->target != Target::all && request.nodes.empty())
+  if (kind->target != Target::all && request.nodes.empty() && request.victim.empty())
     fail(ErrorKind::input, "fault {}: name a node, for example node2", request.name);
   if (*kind->required_option != '\0' && !has_option(request, kind->required_option))
     fail(ErrorKind::input, "fault {}: needs {}: {}", request.name, kind->required_option, kind->description);
@@ -172,6 +191,8 @@ DiskFault disk_fault_of(const FaultRequest& request) {
 std::string text_of(const FaultRequest& request) {
   std::string out = request.name;
   for (const int node : request.nodes) out += fmt::format(" node{}", node);
+  if (!request.victim.empty()) out += " " + request.victim;
+  if (request.trigger != FaultTrigger()) out += " " + request.trigger.options();
   if (request.one_of) out += ", one of them";
   if (!request.audit.empty()) out += " " + request.audit;
   if (!request.text.empty()) out += fmt::format(" \"{}\"", request.text);
@@ -200,6 +221,8 @@ void to_json(nlohmann::json& out, const FaultRequest& r) {
          {"writes", r.writes}, {"heartbeat", r.heartbeat},  {"data", r.data},
          {"volume", r.volume}, {"for_ns", ns(r.duration)},  {"cause", r.cause}};
   if (r.path != 0) out["path"] = r.path;
+  if (r.trigger != FaultTrigger()) out["trigger"] = r.trigger;
+  if (!r.victim.empty()) out["victim"] = r.victim;
   if (r.size) out["size"] = *r.size;
   if (r.no_mount) out["no_mount"] = true;
   if (r.one_of) out["one_of"] = true;
@@ -229,6 +252,8 @@ void from_json(const nlohmann::json& in, FaultRequest& r) {
   r.path = in.value("path", 0);
   if (in.contains("size")) r.size = in["size"].get<uint64_t>();
   r.duration = duration("for_ns");
+  r.trigger = in.value("trigger", FaultTrigger());
+  r.victim = in.value("victim", "");
   r.no_mount = in.value("no_mount", false);
   r.cause = in.value("cause", "");
   r.one_of = in.value("one_of", false);

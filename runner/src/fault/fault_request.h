@@ -9,6 +9,7 @@
 
 #include "base/clock.h"
 #include "fault/disk_fault.h"
+#include "fault/trigger.h"
 #include "net/link_policy.h"
 
 namespace o2lab {
@@ -41,6 +42,10 @@ struct FaultRequest {
   std::string audit = {};  ///< for expect-audit: the name of the audit that must find a problem
   /// For expect-report and expect-audit: a text that the kernel report or the audit's finding must contain.
   std::string text = {};
+  FaultTrigger trigger = {};  ///< for kill and hold; a kill without FaultTrigger::kind happens at once
+  std::string victim = {};    ///< for a kill with a trigger: the name of a NodeRole, instead of `nodes`
+
+  bool has_trigger() const { return !trigger.kind.empty(); }
 };
 
 /// One kind of fault, with its target, its help text and its required option.

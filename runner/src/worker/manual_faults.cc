@@ -7,6 +7,7 @@
 #include <array>
 
 #include "base/error.h"
+#include "caseapi/trigger_engine.h"
 #include "judge/audits.h"
 #include "stack/stack.h"
 
@@ -47,7 +48,9 @@ void ManualFaults::inject_one_shot_fault(const FaultRequest& request, Node& node
     [[maybe_unused]] const auto death = lab_.expect_fence(node, cause, within(kDeathTimeout));
     (lab_.*fault)(node);
   };
-  if (request.name == "kill") {
+  if (request.trigger.recovery_master != NodeRole()) {
+    kill_with_recovery_master(lab_, node, request.trigger.recovery_master);
+  } else if (request.name == "kill") {
     lab_.kill(node);
   } else if (request.name == "reset") {
     lab_.reset(node);
@@ -123,9 +126,45 @@ std::string ManualFaults::rejoin_cluster(Node& node, const UserInvocation& calle
   return fmt::format("; {} has mounted again", node.name());
 }
 
+std::string ManualFaults::arm_trigger(const FaultRequest& request, const UserInvocation& caller) {
+  const TriggeredFault fault = lab_.triggers().arm(
+      {request.trigger, request.name == "hold" ? NodeRole() : NodeRole::named(request.victim),
+       request.duration});
+  unawaited_triggers_.push_back(fault);
+  active_faults_.push_back({++last_fault_number_, request, {}, {}, fault});
+  active_faults_.back().undo.emplace_back([this, fault] {
+    lab_.hub().before_release();
+    fault.release();
+  });
+  return status_line(active_faults_.back(), caller);
+}
+
+std::string ManualFaults::wait_for_next_trigger(Duration limit) {
+  std::unique_lock lock(mutex_);
+  if (unawaited_triggers_.empty())
+    fail(ErrorKind::input,
+         "fault wait: no trigger is left to wait for: arm one with --before, --after or --before-write");
+  const TriggeredFault fault = unawaited_triggers_.front();
+  lock.unlock();
+  // Timed faults must still end while this request occupies the lab's control socket.
+  lab_.triggers().wait_at_most(limit, [&] {
+    lab_.hub().check();
+    end_expired_faults();
+    return fault.has_fired();
+  });
+  if (!fault.has_fired())
+    fail(ErrorKind::timeout, "waited {} for the trigger of {}", human(limit), fault.status());
+  const int node = fault.wait(0s);
+  lock.lock();
+  unawaited_triggers_.remove(fault);
+  return lab_.node(node).name();
+}
+
 std::string ManualFaults::inject_fault(const FaultRequest& request, const UserInvocation& caller) {
-  const std::lock_guard lock(mutex_);
   const FaultKind& kind = validate_fault_request(request);
+  if (request.name == "wait") return wait_for_next_trigger(*request.by);
+  const std::lock_guard lock(mutex_);
+  if (request.has_trigger()) return arm_trigger(request, caller);
   if (request.name == "power-cut") {
     const NodeSet on = numbers_of(lab_.survivors());
     lab_.cut_power(request.percent.value_or(100) / 100);
@@ -211,8 +250,9 @@ std::vector<std::string> ManualFaults::heal(int number, const UserInvocation& ca
 
 void ManualFaults::end_expired_faults() {
   const std::lock_guard lock(mutex_);
-  std::erase_if(active_faults_,
-                [](const ActiveFault& one) { return one.until && *one.until <= Clock::now(); });
+  std::erase_if(active_faults_, [](const ActiveFault& one) {
+    return (one.until && *one.until <= Clock::now()) || (one.triggered && one.triggered->is_over());
+  });
 }
 
 }  // namespace o2lab

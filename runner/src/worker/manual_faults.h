@@ -6,6 +6,7 @@
 #include <mutex>
 
 #include "caseapi/lab.h"
+#include "caseapi/triggers.h"
 #include "fault/fault_request.h"
 
 namespace o2lab {
@@ -44,8 +45,11 @@ class ManualFaults {
     FaultRequest request;
     std::vector<Undo> undo;
     std::optional<TimePoint> until;
+    std::optional<TriggeredFault> triggered = {};
   };
   std::vector<Undo> inject_until_healed(const FaultRequest& request, const FaultKind& kind);
+  std::string arm_trigger(const FaultRequest& request, const UserInvocation& caller);
+  std::string wait_for_next_trigger(Duration limit);
   void inject_one_shot_fault(const FaultRequest& request, Node& node);
   /// Brings a restarted node back to the lab's Ready state. Returns a note for the user about the outcome.
   std::string rejoin_cluster(Node& node, const UserInvocation& caller);
@@ -55,6 +59,7 @@ class ManualFaults {
   const bool remount_after_restart_;
   std::mutex mutex_;
   std::list<ActiveFault> active_faults_;
+  std::list<TriggeredFault> unawaited_triggers_;
   int last_fault_number_ = 0;
 };
 

@@ -26,7 +26,7 @@ visit() {
 }
 
 while read -r include; do visit "${include#../../}"; done < <(
-  printf '%s\n' caseapi/lab.h cases/*.h
+  printf '%s\n' caseapi/lab.h caseapi/triggers.h cases/*.h
   # pack_release.sh records only the cases that keep to the list, so a release cannot add a header.
   for archive in runner/testdata/releases/*.tar.xz; do tar -xOf "$archive" --wildcards 'cases/*.cc'; done |
     sed -nE 's/^#include "([^"]*)".*/\1/p' | sort -u

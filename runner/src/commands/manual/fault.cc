@@ -7,6 +7,7 @@
 #include "base/installed.h"
 #include "cli/command.h"
 #include "cli/duration_option.h"
+#include "cluster/node_name.h"
 #include "commands/manual/lab_state.h"
 #include "fault/fault_request.h"
 #include "worker/lab_control.h"
@@ -42,10 +43,57 @@ std::string fault_kinds_help() {
   return out;
 }
 
+void add_trigger_options(Args& args, FaultTrigger& trigger) {
+  constexpr const char* kGroup = "Triggers, for kill and hold";
+  const auto add_moment = [&](const char* name, FaultTrigger::Moment moment, const char* type,
+                              const char* help) {
+    const auto store = [&trigger, name, moment](const std::string& kind) {
+      if (kind.empty() || !trigger.kind.empty())
+        fail(ErrorKind::input, "{}: a fault takes exactly one message or class of writes", name);
+      trigger.moment = moment;
+      trigger.kind = kind;
+    };
+    args.add_callback<std::string>(name, store, help).shows_type(type).group(kGroup);
+  };
+  const auto add_node = [&](const char* name, int& number, const char* help) {
+    const auto store = [&number, name](const std::string& node) {
+      number = node_number(node);
+      if (number < 1) fail(ErrorKind::input, "{} {}: name a node, for example node2", name, node);
+    };
+    args.add_callback<std::string>(name, store, help).shows_type("NODE").group(kGroup);
+  };
+  add_moment(
+      "--before", FaultTrigger::Moment::before, "MESSAGE",
+      "Act before this message of the lock manager arrives: BEGIN_RECO. NODE may then be sender or receiver");
+  add_moment("--after", FaultTrigger::Moment::after, "MESSAGE", "Act just after this message was sent");
+  add_moment(
+      "--before-write", FaultTrigger::Moment::before_write, "CLASS",
+      "Act before a disk write: journal, commit, slot-map, allocator, inode or data. NODE may then be writer");
+  args.add_flag("--reply", trigger.is_reply, "Match the reply to the message").group(kGroup);
+  args.add("--nth", trigger.occurrence, "Act at the Nth match").in_range(1, 1 << 30).group(kGroup);
+  add_node("--from", trigger.sender, "Match only what this node sends or writes");
+  add_node("--to", trigger.receiver, "Match only messages to this node");
+  args.add("--with", trigger.conditions, "Match only messages with this field: stage=1, 'lock=M*'")
+      .repeatable()
+      .shows_type("FIELD")
+      .group(kGroup);
+  args.add_flag("--in-section", trigger.is_in_section, "Match only between sweep_begin and sweep_end")
+      .group(kGroup);
+  args.add_callback<std::string>(
+          "--recovery-master",
+          [&trigger](const std::string& name) { trigger.recovery_master = NodeRole::named(name); },
+          "The node that notices the death first: node1, sender, receiver, or all. In user mode, this removes the victim's links")
+      .shows_type("NODE")
+      .group(kGroup);
+}
+
 int run_inject_fault(const FaultOptions& options) {
   const LabRecord lab = find_lab(options.lab, repository_root());
   FaultRequest request = options.fault;
-  for (const std::string& name : options.nodes) request.nodes.push_back(find_node(lab, name).number);
+  if (request.name == "kill" && request.has_trigger() && options.nodes.size() == 1)
+    request.victim = NodeRole::named(options.nodes.front()).name();
+  else
+    for (const std::string& name : options.nodes) request.nodes.push_back(find_node(lab, name).number);
   validate_fault_request(request);
   return print_reply(send_fault_request_to_lab(options, {{"fault", request}}), "");
 }
@@ -102,6 +150,7 @@ int fault_command(Args& args) {
   args.add_flag("--no-mount", request.no_mount,
                 "For power-on and reset: boot the node and configure o2cb, but do not mount");
   add_lab_id_option(args, options.lab);
+  add_trigger_options(args, request.trigger);
   args.set_help_footer("WHAT:\n" + fault_kinds_help() +
                        R"(
 Each call prints the command that removes the fault.
@@ -109,6 +158,7 @@ Each call prints the command that removes the fault.
   o2lab fault cut node3                         isolate node3 from all other nodes
   o2lab fault delay node1 node2 --by 200ms --one-way
   o2lab fault disk-hang node2 --writes --heartbeat --for 30s
+  o2lab fault kill sender --before FINALIZE_RECO --nth 2
   o2lab heal                                    remove all faults)");
   if (!args.parse()) return 0;
   return run_inject_fault(options);

@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "fault/trigger_table.h"
+
+#include <algorithm>
+
+#include "base/error.h"
+#include "base/nearest_name.h"
+#include "base/pattern.h"
+#include "base/strings.h"
+#include "fault/write_classifier.h"
+
+namespace o2lab {
+
+namespace {
+
+std::string trigger_kind_error(const FaultTrigger& trigger, const MessageProtocol& protocol) {
+  if (trigger.is_write())
+    return std::ranges::count(kWriteClasses, trigger.kind) > 0
+               ? ""
+               : fmt::format("unknown class of writes: use {}", fmt::join(kWriteClasses, ", "));
+  const auto keys = protocol.keys_by_kind.find(trigger.kind);
+  if (keys == protocol.keys_by_kind.end()) {
+    std::vector<std::string> kinds;
+    for (const auto& entry : protocol.keys_by_kind) kinds.push_back(entry.first);
+    const std::string nearest = nearest_name(trigger.kind, kinds);
+    return fmt::format("{} has no such message{}: use {}", protocol.name,
+                       nearest.empty() ? "" : " (" + nearest + "?)", fmt::join(kinds, ", "));
+  }
+  for (const std::string& condition : trigger.conditions)
+    if (!contains(condition, "=") ||
+        std::ranges::count(keys->second, condition.substr(0, condition.find('='))) == 0)
+      return keys->second.empty()
+                 ? "this message has no fields: remove --with"
+                 : fmt::format("write --with KEY=VALUE, where KEY is {}", fmt::join(keys->second, " or "));
+  return "";
+}
+
+}  // namespace
+
+bool trigger_matches(const FaultTrigger& trigger, const ClusterMessage& message) {
+  return trigger.kind == message.kind && trigger.is_reply == message.is_reply &&
+         (trigger.sender == 0 || trigger.sender == message.from) &&
+         (trigger.receiver == 0 || trigger.receiver == message.to) &&
+         std::ranges::all_of(trigger.conditions, [&](const std::string& condition) {
+           const size_t sign = condition.find('=');
+           return wildcard_matches(condition.substr(sign + 1), message.field(condition.substr(0, sign)));
+         });
+}
+
+std::string ArmedFault::text() const {
+  return (is_hold() ? "hold" : "kill " + victim.name()) + " " + trigger.options();
+}
+
+void ArmedFault::validate(const MessageProtocol& protocol, int nodes) const {
+  const auto refuse_if = [&](bool is_wrong, const std::string& reason) {
+    if (is_wrong) fail(ErrorKind::input, "fault {}: {}", text(), reason);
+  };
+  const std::string kind_error = trigger_kind_error(trigger, protocol);
+  const NodeRole& master = trigger.recovery_master;
+  refuse_if(!kind_error.empty(), kind_error);
+  refuse_if(trigger.occurrence < 1, "--nth counts from 1");
+  for (const int node : {trigger.sender, trigger.receiver, victim.resolve(), master.resolve()})
+    refuse_if(node < 0 || node > nodes, fmt::format("the lab has only node1 to node{}", nodes));
+  refuse_if(trigger.sender != 0 && trigger.sender == trigger.receiver, "a node sends no message to itself");
+  refuse_if(victim == NodeRole::all(),
+            "a trigger kills one node: name it, or use sender, receiver or writer");
+  refuse_if(is_hold() && trigger.moment != FaultTrigger::Moment::before, "a hold needs --before MESSAGE");
+  refuse_if(is_hold() && master != NodeRole(), "--recovery-master applies only to the fault kill");
+  refuse_if(!is_hold() && master == victim, "the victim cannot be the recovery master: name a survivor");
+  refuse_if(trigger.is_write() && (trigger.is_reply || trigger.receiver != 0 || !trigger.conditions.empty() ||
+                                   victim == NodeRole::receiver() || master == NodeRole::receiver()),
+            "a write has no receiver, reply or fields: narrow it with --from and --nth");
+  refuse_if(
+      trigger.moment == FaultTrigger::Moment::after && victim == NodeRole::receiver(),
+      "only the reply shows that the receiver has handled a message: use `kill sender --before MESSAGE --reply`");
+}
+
+size_t TriggerTable::add(const ArmedFault& fault) {
+  entries_.push_back({fault});
+  return entries_.size() - 1;
+}
+
+std::vector<TriggerTable::Bytes> TriggerTable::release(size_t index) {
+  entries_.at(index).is_released = true;
+  std::vector<Bytes> out;
+  for (const Bytes& frame : std::exchange(entries_[index].held_frames, {}))
+    if (Bytes part = passing_part(frame, {}).value_or(frame); !part.empty()) out.push_back(std::move(part));
+  return out;
+}
+
+bool TriggerTable::fire_triggers(const ClusterMessage& message, const TcpStream& stream) {
+  if (recording && is_in_section) recording->push_back(message);
+  bool passes = true;
+  for (size_t index = 0; index < entries_.size(); ++index) {
+    Entry& entry = entries_[index];
+    const FaultTrigger& trigger = entry.fault.trigger;
+    if (entry.fired_at || entry.is_released || (trigger.is_in_section && !is_in_section) ||
+        !trigger_matches(trigger, message) || ++entry.matches < trigger.occurrence)
+      continue;
+    entry.fired_at = message;
+    if (entry.fault.is_hold()) {
+      entry.held_stream = stream;
+    } else {
+      isolated_nodes.insert(entry.node());
+      if (trigger.moment != FaultTrigger::Moment::after &&
+          (entry.node() == message.from || entry.node() == message.to))
+        passes = false;
+    }
+    on_fire_(index);
+  }
+  return passes;
+}
+
+std::optional<TriggerTable::Bytes> TriggerTable::passing_part(Frame frame, std::optional<uint32_t> end) {
+  constexpr size_t kMaxHeldFrames = 1024;  // TCP sends further ones again
+  const std::optional<TcpSegment> segment = parse_tcp_segment(frame);
+  if (!segment) return std::nullopt;
+  const auto bytes_before = [&](uint32_t sequence) {
+    return static_cast<size_t>(std::max(0, sequence_distance(segment->sequence, sequence)));
+  };
+  const size_t sent = std::min(segment->payload.size(), end ? bytes_before(*end) : SIZE_MAX);
+  size_t passing = sent;
+  Entry* holder = nullptr;
+  for (Entry& entry : entries_) {
+    if (!entry.fired_at || entry.is_released || entry.held_stream != segment->stream() ||
+        bytes_before(entry.fired_at->begin) >= passing)
+      continue;
+    passing = bytes_before(entry.fired_at->begin);
+    holder = &entry;
+  }
+  if (holder != nullptr && holder->held_frames.size() < kMaxHeldFrames)
+    holder->held_frames.push_back(with_shorter_payload(frame, *segment, sent));
+  if (passing == segment->payload.size()) return std::nullopt;
+  // Even without data, the segment of a living node carries its acknowledgement of the other direction.
+  return passing == 0 && end ? Bytes() : with_shorter_payload(frame, *segment, passing);
+}
+
+std::optional<TriggerTable::Bytes> TriggerTable::filter_frame(int from, Frame frame) {
+  if (isolated_nodes.contains(from)) return Bytes();
+  std::optional<uint32_t> end;
+  for (const ClusterMessage& message : decoder_.add_frame(frame)) {
+    if (!fire_triggers(message, parse_tcp_segment(frame)->stream()) && !end) end = message.begin;
+    if (isolated_nodes.contains(from)) return passing_part(frame, end.value_or(message.end));
+  }
+  return passing_part(frame, end);
+}
+
+bool TriggerTable::allows_write(int node, const std::string& write_class) {
+  return !isolated_nodes.contains(node) &&
+         (write_class.empty() || fire_triggers(write_as_message(node, write_class), {}));
+}
+
+}  // namespace o2lab
