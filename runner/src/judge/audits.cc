@@ -20,6 +20,7 @@
 namespace o2lab {
 
 void audit_taint(AuditContext& context, AuditResult& result);
+void audit_lock_state(AuditContext& context, AuditResult& result);
 void audit_fsck(AuditContext& context, AuditResult& result);
 void audit_deleted_files(AuditContext& context, AuditResult& result);
 
@@ -33,6 +34,9 @@ bool has_disk_heartbeat(const AuditContext& context) {
   return stack_of(context.topology).o2cb == HeartbeatMode::disk;
 }
 
+bool has_o2dlm(const AuditContext& context) {
+  return stack_of(context.topology).o2cb.has_value();
+}
 bool has_no_o2cb(const AuditContext& context) {
   return !stack_of(context.topology).o2cb;
 }
@@ -157,6 +161,7 @@ constexpr Audit kAudits[] = {
     {.name = kJournalsReplayedAuditName, .when = When::mounted, .run = check_journals_replayed},
     {.name = "same_content_on_every_node", .when = When::mounted, .run = check_same_content, .order_after_failure = 2, .checks_data = true},
     {.name = "acknowledged_writes_present", .when = When::mounted, .run = check_acknowledged_writes, .order_after_failure = 1, .checks_data = true},
+    {.name = "lock_state_agrees", .when = When::mounted, .run = audit_lock_state, .applies = has_o2dlm},
     {.name = "no_lock_resource_left", .when = When::unmounted, .run = check_no_lock_resources},
     {.name = "no_hidden_kernel_report", .when = When::unmounted, .run = audit_taint},
     {.name = "fsck_clean", .when = When::released, .run = audit_fsck, .order_after_failure = 5, .checks_data = true},
