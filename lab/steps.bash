@@ -16,6 +16,9 @@ copy() { o2lab_run copy "$@"; }
 fault() { o2lab_run fault "$@"; }
 heal() { o2lab_run heal "$@"; }
 wait_fault() { o2lab_run wait_fault "$@"; }
+sweep_begin() { o2lab_run sweep_begin "$@"; }
+sweep_end() { o2lab_run sweep_end "$@"; }
+scenario() { o2lab_run scenario "$@"; }
 fuzz_program() { o2lab_run fuzz_program "$@"; }
 expect_death() { o2lab_run expect_death "$@"; }
 expect_report() { o2lab_run expect_report "$@"; }
@@ -68,6 +71,7 @@ o2lab_on() {
   fi
   ((_code != 0)) || return 0
   [[ $_target != nodes ]] || _failed=$(o2lab_nodes_by_result 1 "$_codes")
+  if [[ -n ${o2lab_in_section-} && ${_failed:-$_target } == "$(o2lab_sweep victim) " ]]; then return 0; fi
   o2lab_save_failure_details run '' "$_failed" '' "$_code" "$_target" "$@"
   return "$_code"
 }
@@ -113,6 +117,21 @@ o2lab_do_expect_death() {
   IFS=, builtin read -r -a _candidates <<<"$1"
   [[ $1 != *,* ]] || _candidates+=(--one-of)
   o2lab_do_fault expect-death "${_candidates[@]}" --cause "$2" --by "${o2lab_seconds}s"
+}
+
+o2lab_sweep() { "$O2LAB" sweep --lab "$O2LAB_LAB" -- "$@"; }
+o2lab_do_sweep_begin() { o2lab_sweep begin && o2lab_in_section=1; }
+
+# shellcheck disable=SC2034 # the script reads the variables
+o2lab_do_sweep_end() {
+  o2lab_in_section=''
+  o2lab_sweep end >|"$O2LAB_TMP/section" || return
+  { builtin read -r victim && builtin mapfile -t survivors; } <"$O2LAB_TMP/section"
+}
+
+o2lab_do_scenario() {
+  (($# == 1)) || o2lab_usage 'scenario CASE (such as Scenario.Recovery)' || return
+  o2lab_sweep scenario "$1"
 }
 
 o2lab_do_wait_fault() {

@@ -21,12 +21,6 @@ std::string toml_quoted(const std::string& text) {
   return out.str();
 }
 
-std::string indented_lines(const std::string& text) {
-  std::string out;
-  for (const std::string& line : split_lines(text)) out += "    " + line + "\n";
-  return out;
-}
-
 std::string title_of_finding(const FuzzFinding& finding) {
   return to_truncated_line(first_line(finding.text()));
 }
@@ -48,17 +42,20 @@ fuzz_program <<'EOF'
                      text_of(bug.shrunk.program));
 }
 
-std::string bug_toml_of(const FuzzBug& bug, const KernelBuild& kernel) {
-  const KernelRef name(kernel.flavour);
-  const FuzzFinding& finding = bug.shrunk.finding;
+std::string verdict_regex_of(const FuzzFinding& finding) {
   std::string verdict = regex_for_literal(finding.symptom) + ":";
   // The lab reports a kernel message itself too, by its title.
   if (const std::string line = first_line(finding.detail); finding.symptom.starts_with("kernel-"))
     verdict += "|" + regex_for_literal(line.substr(line.find(": ") + 2, 40));
+  return verdict;
+}
+
+std::string bug_toml_of(const std::string& id, const BugFolder& bug, const KernelBuild& kernel) {
+  const KernelRef name(kernel.flavour);
   return fmt::format(
       R"(# SPDX-License-Identifier: GPL-2.0-or-later
 title = {}
-source = ["found by o2lab fuzz"]
+source = ["found by o2lab {}"]
 case = "Bug.{}"
 kernels = [{}]
 
@@ -71,14 +68,17 @@ verdict = {}
 [expect]
 rate = {}
 one_run = "30 s"
-)",
-      toml_quoted(title_of_finding(finding)), camel_case(bug.name),
+{})",
+      toml_quoted(bug.title), bug.command, camel_case(id),
       toml_quoted(name.is_debian()   ? name.name()
                   : name.is_binary() ? "debian"
                                      : kernel.info.value("flavour", name.base().name())),
-      toml_quoted(verdict),
+      toml_quoted(bug.verdict_regex),
       name.has_variant() ? fmt::format("series_end = {}\n", toml_quoted(name.variant())) : "",
-      bug.is_confirmed == false ? "0.1" : "1.0");
+      bug.is_reproducible ? "1.0" : "0.1",
+      bug.other_case.empty() ? ""
+                             : fmt::format("\n[[also]]\ncases = [{}]\nverdict = {}\n",
+                                           toml_quoted(bug.other_case), toml_quoted(bug.verdict_regex)));
 }
 
 std::string mail_report(const FuzzBug& bug, const KernelBuild& kernel, const std::string& reference) {
@@ -91,10 +91,16 @@ std::string mail_report(const FuzzBug& bug, const KernelBuild& kernel, const std
       indented_lines(bug.shrunk.finding.text()), status_of(bug, reference), indented_lines(text_of(program)));
   if (!bug.trace.empty())
     out += "\nThe calls and their results, with data as COUNT*BYTE:\n\n" + indented_lines(bug.trace);
-  return out + "\nTo repeat it: o2lab run steps.sh\n";
+  return out;
 }
 
 }  // namespace
+
+std::string indented_lines(const std::string& text) {
+  std::string out;
+  for (const std::string& line : split_lines(text)) out += "    " + line + "\n";
+  return out;
+}
 
 std::string status_of(const FuzzBug& bug, const std::string& reference) {
   const size_t length = bug.shrunk.program.operations.size();
@@ -108,11 +114,19 @@ std::string status_of(const FuzzBug& bug, const std::string& reference) {
 
 void write_bug_folder(const fs::path& dir, const FuzzBug& bug, const KernelBuild& kernel,
                       const std::string& reference) {
+  const FuzzFinding& finding = bug.shrunk.finding;
+  write_bug_folder(dir,
+                   {"fuzz", title_of_finding(finding), verdict_regex_of(finding), bug.is_confirmed != false,
+                    steps_script(bug), mail_report(bug, kernel, reference)},
+                   kernel);
+}
+
+void write_bug_folder(const fs::path& dir, const BugFolder& bug, const KernelBuild& kernel) {
   std::error_code ignored;  // write_file() reports a missing directory
   fs::create_directories(dir, ignored);
-  write_file(dir / "steps.sh", steps_script(bug));
-  write_file(dir / "bug.toml", bug_toml_of(bug, kernel));
-  write_file(dir / "report.txt", to_valid_utf8(mail_report(bug, kernel, reference)));
+  write_file(dir / "steps.sh", bug.script);
+  write_file(dir / "bug.toml", bug_toml_of(dir.filename(), bug, kernel));
+  write_file(dir / "report.txt", to_valid_utf8(bug.report) + "\nTo repeat it: o2lab run steps.sh\n");
 }
 
 }  // namespace o2lab

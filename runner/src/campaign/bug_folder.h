@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Writes a finding of the fuzzer as a folder that can be moved to cases/bugs/.
+// Writes a finding of the fuzzer or of a sweep as a folder that can be moved to cases/bugs/.
 #pragma once
 
 #include <optional>
@@ -9,6 +9,20 @@
 #include "kernel/builds.h"
 
 namespace o2lab {
+
+struct BugFolder {
+  std::string command;  ///< the one that has found the bug: fuzz or sweep
+  std::string title;
+  std::string verdict_regex;
+  bool is_reproducible = true;
+  std::string script, report;
+  std::string other_case = {};  ///< a further case in which the verdict identifies the bug
+};
+
+/// Writes steps.sh, bug.toml and report.txt into `dir`, whose name is that of the bug.
+void write_bug_folder(const fs::path& dir, const BugFolder& bug, const KernelBuild& kernel);
+/// Indents a quotation for report.txt.
+std::string indented_lines(const std::string& text);
 
 /// A distinct finding of a run, and what is known about it.
 struct FuzzBug {
@@ -21,7 +35,7 @@ struct FuzzBug {
   std::vector<std::string> other_symptoms = {};  ///< of the findings that were merged into this one
 };
 
-/// Writes steps.sh, bug.toml and report.txt into `dir`. `reference` describes the kernel to compare with.
+/// Writes the folder of a finding of the fuzzer. `reference` describes the kernel to compare with.
 void write_bug_folder(const fs::path& dir, const FuzzBug& bug, const KernelBuild& kernel,
                       const std::string& reference);
 

@@ -48,19 +48,20 @@ void let_survivors_compete(Lab& lab, TriggerEngine& triggers, int victim) {
 
 }  // namespace
 
+std::string recovery_master_error(Lab& lab, const NodeRole& master) {
+  if (!lab.has_o2cb() || has_pacemaker(lab.spec().ready))
+    return fmt::format("the stack {} announces deaths itself: use o2cb, with disk heartbeat or in user mode",
+                       lab.topology().stack);
+  if (lab.has_disk_heartbeat() && master != NodeRole::all() && lab.topology().dead_threshold < 12)
+    return "the other nodes would miss heartbeats, which needs a dead threshold of at least 12: use the topology kernel-defaults";
+  return "";
+}
+
 void prepare_recovery_master(Lab& lab, const NodeRole& master) {
   if (master == NodeRole()) return;
-  if (!lab.has_o2cb() || has_pacemaker(lab.spec().ready))
-    fail(
-        ErrorKind::input,
-        "--recovery-master: the stack {} announces deaths itself: use o2cb, with disk heartbeat or in user mode",
-        lab.topology().stack);
-  if (!lab.has_disk_heartbeat() || master == NodeRole::all()) return;
-  if (lab.topology().dead_threshold < 12)
-    fail(
-        ErrorKind::input,
-        "--recovery-master {}: the other nodes would miss heartbeats, which needs a dead threshold of at least 12: use the topology kernel-defaults",
-        master.name());
+  if (const std::string error = recovery_master_error(lab, master); !error.empty())
+    fail(ErrorKind::input, "--recovery-master {}: {}", master.name(), error);
+  if (!lab.has_disk_heartbeat()) return;
   // The result is cached. After the death, the case may occupy the connections to the nodes.
   for (int volume = 0; volume < lab.spec().volumes; ++volume) lab.heartbeat_region(volume);
 }

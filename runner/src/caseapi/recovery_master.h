@@ -6,6 +6,8 @@
 
 namespace o2lab {
 
+/// Returns why the lab cannot make this node the master, or an empty string.
+std::string recovery_master_error(Lab& lab, const NodeRole& master);
 /// Call this before the death. Throws ErrorKind::input if the lab cannot choose a master on this stack.
 void prepare_recovery_master(Lab& lab, const NodeRole& master);
 

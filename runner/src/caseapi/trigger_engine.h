@@ -40,6 +40,8 @@ class TriggerEngine {
   void record_section();
   /// Returns nothing unless a section has ended.
   std::optional<std::vector<ClusterMessage>> recording();
+  /// Patterns for the names of the points that the sweep runs by default. Only the case's thread uses this.
+  std::vector<std::string> section_focus = {"*"};
 
  private:
   friend class TriggeredFault;

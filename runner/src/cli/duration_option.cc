@@ -4,6 +4,7 @@
 #include <cmath>
 
 #include "base/error.h"
+#include "base/strings.h"
 
 namespace o2lab {
 
@@ -26,6 +27,24 @@ std::optional<Duration> parse_duration_option(const std::string& text) {
 }
 
 }  // namespace
+
+std::optional<Duration> parse_budget(const std::string& text) {
+  if (text == "none") return std::nullopt;
+  constexpr std::pair<char, Duration> kUnits[] = {{'h', 1h}, {'m', 1min}, {'s', 1s}};
+  constexpr unsigned kMaxNumber = 999999;
+  std::string_view rest = text;
+  Duration budget{};
+  for (const auto& [letter, unit] : kUnits) {
+    const size_t end = rest.find(letter);
+    const std::optional<unsigned> number = parse_number<unsigned>(rest.substr(0, end));
+    if (end == std::string_view::npos || !number || *number > kMaxNumber) continue;
+    budget += *number * unit;
+    rest.remove_prefix(end + 1);
+  }
+  if (!rest.empty() || budget == Duration::zero())
+    fail(ErrorKind::input, "--budget {}: not a duration: write 6h, 1h30m, 45s or none", text);
+  return budget;
+}
 
 Args::Option add_duration_option(Args& args, const char* name, std::optional<Duration>& out,
                                  const char* help) {

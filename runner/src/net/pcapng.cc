@@ -8,6 +8,7 @@
 #include <bit>
 #include <cerrno>
 #include <cstring>
+#include <fstream>
 
 #include "base/error.h"
 
@@ -125,6 +126,25 @@ void PcapngWriter::end_block(size_t start) {
   const uint32_t length = static_cast<uint32_t>(buffer_.size() + 4 - start);
   std::memcpy(buffer_.data() + start + 4, &length, sizeof length);
   put32(length);
+}
+
+void read_pcapng(const fs::path& file, const std::function<void(int64_t, Frame, std::string_view)>& visit) {
+  constexpr size_t kPacketHeaderWords = 5;
+  std::ifstream in(file, std::ios::binary);
+  std::vector<uint32_t> body;
+  for (uint32_t head[2]; in.read(reinterpret_cast<char*>(head), sizeof head) && head[1] > sizeof head &&
+                         head[1] <= 2 * kMaxFrameBytes;) {
+    body.resize((head[1] - sizeof head) / 4);
+    if (!in.read(reinterpret_cast<char*>(body.data()), std::ssize(body) * 4)) return;
+    if (head[0] != kBlockTypeEnhancedPacket || body.size() <= kPacketHeaderWords) continue;
+    const size_t option = kPacketHeaderWords + (size_t{body[3]} + 3) / 4;
+    if (option >= body.size()) return;
+    const std::string_view rest(reinterpret_cast<const char*>(body.data() + option + 1),
+                                (body.size() - option - 1) * 4);
+    visit(static_cast<int64_t>(uint64_t{body[1]} << 32 | body[2]),
+          std::as_bytes(std::span(body).subspan(kPacketHeaderWords)).first(body[3]),
+          rest.substr(0, body[option] >> 16));
+  }
 }
 
 }  // namespace o2lab

@@ -2,6 +2,7 @@
 // Writes packet captures that Wireshark and tshark can read.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <string_view>
 
@@ -49,5 +50,9 @@ class PcapngWriter {
   std::string error_;
   uint32_t interface_count_ = 0;
 };
+
+/// Calls `visit` for each frame of a file that PcapngWriter has written, up to the first damaged block.
+void read_pcapng(const fs::path& file,
+                 const std::function<void(int64_t wall_ns, Frame, std::string_view comment)>& visit);
 
 }  // namespace o2lab

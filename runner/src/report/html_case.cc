@@ -12,6 +12,7 @@
 #include "report/case_summary.h"
 #include "report/html_timeline.h"
 #include "report/known_bug_text.h"
+#include "report/message_chart.h"
 #include "report/svg.h"
 #include "report/text.h"
 #include "suite/test_result.h"
@@ -170,6 +171,13 @@ std::string case_kernel_reports_html(const CaseResult& c, const TimeOrigin& orig
   return out;
 }
 
+std::string case_message_chart_html(const CaseResult& c, const TimeOrigin& origin,
+                                    const ReportExtras& extras) {
+  const auto consoles = extras.console_log_paths.find(c.folder());
+  if (consoles == extras.console_log_paths.end() || consoles->second.empty()) return "";
+  return message_chart_html(consoles->second.begin()->second.parent_path(), c, origin);
+}
+
 std::string console_tail_html(const CaseResult& c) {
   if (!c.failed() || c.console_tail.empty()) return "";
   return R"(<details><summary class="soft">Last console lines</summary><pre>)" +
@@ -227,6 +235,7 @@ std::string case_html(const CaseResult& c, const CaseHeading& heading, const std
   const std::string timeline = timeline_html(c, events, origin, extras);
   const std::string summary = case_summary_html(c, events, origin) + messages_html(c);
   out += c.failed() ? failure_html(c, events, origin, extras) + timeline + summary : summary + timeline;
+  out += case_message_chart_html(c, origin, extras);
   out += case_kernel_reports_html(c, origin, extras) + intervals_html(c.intervals) + audits_html(c.audits) +
          console_tail_html(c) + artefact_links_html(c);
   return out + "</details>\n";

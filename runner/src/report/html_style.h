@@ -35,6 +35,8 @@ table.cases td:nth-child(2), :is(.intervals, .spreads) td:first-child, :is(.audi
 table.cases td:nth-child(2) { width: 100%; } table.cases td.num { font-size: 13px; }
 table.cases tr.suite td { padding-top: 18px; border-bottom-color: var(--soft); } .remark { font-size: 13px; font-weight: 600; }
 .intervals { width: auto; } :is(.intervals, .spreads) td { vertical-align: middle; } .spreads td.plot { width: 40%; padding: 6px 18px; }
+.chart { overflow-x: auto; } .chart table { width: auto; } .chart td { padding: 0 8px 0 0; border: 0; font-size: 12px; line-height: 20px; white-space: nowrap; }
+.chart .lanes svg { fill: none; stroke: currentColor; stroke-width: 1.3; background: linear-gradient(90deg, transparent 19px, var(--line) 0 21px, transparent 0) 0 0 / 40px; }
 .audits td:first-child { width: 1%; } .events td { font-size: 13px; padding: 2px 14px 2px 0; } .events td:not(:last-child) { width: 1%; white-space: nowrap; }
 .badge { display: inline-block; min-width: 44px; padding: 0 8px; border-radius: 10px; font-size: 12px; font-weight: 600; line-height: 20px; text-align: center; white-space: nowrap; }
 .badge.pass { color: var(--good); background: var(--good-soft); } .badge.skip { color: var(--skip); background: var(--skip-soft); }

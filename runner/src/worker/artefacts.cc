@@ -11,6 +11,7 @@
 #include "disk/disk_log.h"
 #include "judge/heartbeat_record.h"
 #include "judge/lock_state.h"
+#include "report/message_chart.h"
 
 namespace o2lab {
 
@@ -78,6 +79,7 @@ void collect_artefacts(const fs::path& run_dir, const fs::path& case_dir, int no
     list("heartbeat writes", "heartbeat.json");
   }
   list("network", "network.pcapng");
+  list("messages as text", kMessageChartText);
   list("steps", "servers.log");
   list("script", "steps.sh");
   list("output of the script", "steps.log");

@@ -18,6 +18,7 @@
 #include "judge/clock_lag.h"
 #include "judge/failure_signature.h"
 #include "judge/lock_state.h"
+#include "report/message_chart.h"
 #include "reproducer/reproducer_file.h"
 #include "reproducer/reproducer_watch.h"
 #include "worker/artefacts.h"
@@ -334,6 +335,10 @@ void CaseAttempt::decide_verdict(const CaseSpec& spec, const fs::path& case_dir,
   lab_.events().add(0, event_type::kCaseEnded,
                     {{"case", spec.suite + "." + spec.name}, {"verdict", name_of(result.verdict)}});
   try {
+    if (result.verdict == Verdict::fail)
+      write_message_chart(case_dir, result, context.timeline([](const Event& event) {
+        return event.node != 0 && !event.is(event_type::kConsoleLine);
+      }));
     collect_artefacts(lab_.run_dir(), case_dir, spec.nodes > 0 ? spec.nodes : kMaxDebianServers, regions,
                       result);
   } catch (const std::exception& error) {

@@ -13,6 +13,7 @@
 #include "base/valid_text.h"
 #include "fuzz/replay.h"
 #include "worker/json_lines.h"
+#include "worker/sweep_requests.h"
 
 namespace o2lab {
 
@@ -98,6 +99,7 @@ nlohmann::json LabControl::handle_request(const nlohmann::json& request) {
                {faults_.inject_fault(require_possible_now(request["fault"].get<FaultRequest>()), caller)}}};
     if (request.contains("gdb")) return start_gdb_session(request["gdb"].get<int>());
     if (request.contains("heal")) return {{"lines", faults_.heal(request["heal"].get<int>(), caller)}};
+    if (request.contains("sweep")) return {{"lines", handle_sweep_request(lab_, request["sweep"])}};
     if (request.contains("fuzz_program")) {
       const FuzzProgram program = parse_fuzz_program(request["fuzz_program"].get<std::string>());
       return {{"lines", split_lines(to_valid_utf8(replay_fuzz_program(lab_, program).trace))}};

@@ -23,6 +23,7 @@ worker
 script
 run
 campaign
+sweep
 cli
 commands/*
 .'

@@ -22,24 +22,6 @@ void add_budget_option(Args& args, RunArguments& options) {
       .excludes(args.declared_option("--against"));
 }
 
-std::optional<Duration> parse_budget(const std::string& text) {
-  if (text == "none") return std::nullopt;
-  constexpr std::pair<char, Duration> kUnits[] = {{'h', 1h}, {'m', 1min}, {'s', 1s}};
-  constexpr unsigned kMaxNumber = 999999;
-  std::string_view rest = text;
-  Duration budget{};
-  for (const auto& [letter, unit] : kUnits) {
-    const size_t end = rest.find(letter);
-    const std::optional<unsigned> number = parse_number<unsigned>(rest.substr(0, end));
-    if (end == std::string_view::npos || !number || *number > kMaxNumber) continue;
-    budget += *number * unit;
-    rest.remove_prefix(end + 1);
-  }
-  if (!rest.empty() || budget == Duration::zero())
-    fail(ErrorKind::input, "--budget {}: not a duration: write 6h, 1h30m, 45s or none", text);
-  return budget;
-}
-
 std::optional<std::string> take_budget_argument(std::vector<std::string>& args) {
   for (auto at = args.begin(); at != args.end() && *at != "--"; ++at) {
     const bool has_separate_value = *at == "--budget" && at + 1 != args.end();

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "cli/duration_option.h"
 #include "cli/run_arguments.h"
 #include "run/rounds.h"
 
@@ -13,9 +14,6 @@ namespace o2lab {
 
 /// Declares --budget. The time counts from the parsing of the command line.
 void add_budget_option(Args& args, RunArguments& options);
-
-/// Parses "6h", "1h30m" or "45s". Returns nothing for "none". Throws ErrorKind::input for any other text.
-std::optional<Duration> parse_budget(const std::string& text);
 
 /// Removes --budget from a command line and returns its value.
 std::optional<std::string> take_budget_argument(std::vector<std::string>& args);

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The scenarios of `o2lab sweep`, and tests of the triggers.
+#include <gtest/gtest.h>
+
+#include "caseapi/series_parts.h"
+#include "caseapi/triggers.h"
+#include "sweep/scenarios.h"
+
+namespace o2lab {
+
+namespace sweep_cases {
+
+struct Scenario {
+  const char* name;
+  CaseBody body;
+  int nodes, gfs2_nodes;
+  const char* guards;
+};
+constexpr Scenario kScenarios[] = {
+    {"Recovery", recovery_scenario, 4, 5, "the survivors recover the locks that a dead node has mastered"},
+    {"Unmount", unmount_scenario, 4, 3, "a node that unmounts hands over the locks that it masters"},
+    {"Lock", lock_scenario, 3, 0, "a lock resource gets a master, is converted and is purged"},
+    {"Mount", mount_scenario, 3, 3, "a node mounts while others hold and wait for locks"},
+    {"Replay", replay_scenario, 3, 0, "a survivor replays the journal of a dead node and deletes its orphan"},
+};
+
+void add(const Scenario& scenario, const char* suffix, const std::vector<CaseOption>& options) {
+  CaseSpec spec;
+  spec.suite = kScenarioSuite;
+  spec.name = std::string(scenario.name) + suffix;
+  spec.file = __FILE__;
+  spec.line = __LINE__;
+  spec.guards = scenario.guards;
+  spec.selection = Selection::nightly;
+  register_case(spec, scenario.body, options);
+}
+
+// Of two equal points, the sweep prefers that of the earlier scenario. User mode is the cheapest.
+[[maybe_unused]] const bool are_registered = [] {
+  for (const Scenario& one : kScenarios)
+    add(one, "User",
+        {Nodes(one.nodes), OnTopology("kernel-defaults"), UserMode(),
+         FromPart(series_part::kFirstUserModePart)});
+  for (const Scenario& one : kScenarios) add(one, "", {Nodes(one.nodes), OnTopology("kernel-defaults")});
+  for (const Scenario& one : kScenarios)
+    if (one.gfs2_nodes > 0) add(one, "Gfs2", {Nodes(one.gfs2_nodes), OnStack("dlm"), OnFileSystem("gfs2")});
+  return true;
+}();
+
+LAB_CASE(
+    Trigger, HoldsAMessageAndKillsBeforeACommit, Nodes(2),
+    Guards(
+        "a held message arrives only when it is released, and a write at which its node dies never reaches the disk")) {
+  Node &survivor = lab.node(1), &victim = lab.node(2);
+  survivor.sh("echo a >/mnt/file");
+  const TriggeredFault held = lab.hold_at(before_message("CREATE_LOCK").from(2));
+  const auto reader = victim.start("cat /mnt/file");
+  EXPECT_EQ(held.wait(30s), 2);
+  lab.let_pass("the message is held", 2s);
+  EXPECT_TRUE(reader->running());
+  held.release();
+  reader->wait(Deadline::in(30s)).check();
+
+  victim.sh("mount -o remount,commit=3600 /mnt; mkdir /mnt/dir; sync");
+  const TriggeredFault death = lab.kill_at(before_write("commit").from(2).nth(2), NodeRole::writer());
+  const auto writer =
+      victim.start("read go; cd /mnt/dir; for name in first second; do : >$name; sync $name; done");
+  writer->write("\n");
+  EXPECT_EQ(death.wait(30s), 2);
+  EXPECT_EQ(survivor.sh("ls /mnt/dir", lab.topology().dead_latest() + 60s), "first\n");
+}
+
+}  // namespace sweep_cases
+
+}  // namespace o2lab

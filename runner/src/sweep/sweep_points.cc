@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "sweep/sweep_points.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/pattern.h"
+
+namespace o2lab {
+
+NLOHMANN_JSON_SERIALIZE_ENUM(PointOutcome, {{PointOutcome::not_run, "not_run"},
+                                            {PointOutcome::passed, "passed"},
+                                            {PointOutcome::failed, "failed"},
+                                            {PointOutcome::known, "known"},
+                                            {PointOutcome::not_reached, "not_reached"}})
+
+namespace {
+
+enum PointRank { kWithinBroadcast, kRequestOrWrite, kReply, kFurtherOccurrence };
+using Recording = std::span<const ClusterMessage>;
+
+/// Lock names and modes are left out, because they differ between runs.
+FaultTrigger trigger_for_kind_of(const ClusterMessage& message) {
+  if (message.to == 0) return before_write(message.kind);
+  FaultTrigger out = before_message(message.kind);
+  out.is_reply = message.is_reply;
+  for (const char* key : {"for", "class", "type", "stage"})
+    if (message.fields.contains(key)) out = out.with(fmt::format("{}={}", key, message.field(key)));
+  return out;
+}
+
+/// Returns the trigger for a message after the `earlier` ones of its kind. It names the sender only if it
+/// must, because another node may have that role in the next run.
+FaultTrigger trigger_for(const ClusterMessage& message, Recording earlier) {
+  const auto own = std::ranges::count(earlier, message.from, &ClusterMessage::from);
+  return trigger_for_kind_of(message)
+      .from(own == std::ssize(earlier) ? 0 : message.from)
+      .nth(static_cast<int>(own) + 1);
+}
+
+std::string point_name_of(const FaultTrigger& trigger) {
+  std::string out = trigger.kind + (trigger.is_reply ? "-reply" : "");
+  for (const std::string& condition : trigger.conditions)
+    if (condition != "class=other")
+      out += (condition.starts_with("stage=") ? "-stage_" : "-") + condition.substr(condition.find('=') + 1);
+  if (trigger.sender != 0) out += fmt::format("-from{}", trigger.sender);
+  if (trigger.occurrence != 1) out += fmt::format("-nth{}", trigger.occurrence);
+  return out + (trigger.moment == FaultTrigger::Moment::after ? "-after" : "");
+}
+
+/// Returns how many other nodes have just got the same request from this sender.
+size_t position_in_broadcast(const ClusterMessage& message, Recording earlier) {
+  if (message.is_reply || message.to == 0) return 0;
+  std::set<int> receivers{message.to};
+  for (auto one = earlier.rbegin(); one != earlier.rend(); ++one)
+    if (one->from == message.from && (one->fields != message.fields || !receivers.insert(one->to).second))
+      break;
+  return receivers.size() - 1;
+}
+
+std::vector<NodeRole> recovery_masters_for(const ClusterMessage& message, const PointRules& rules) {
+  if (rules.recovery_master.empty()) return {NodeRole()};
+  if (rules.recovery_master == "receiver" && message.to == 0) return {message.from == 1 ? 2 : 1};
+  if (rules.recovery_master != "each") return {NodeRole::named(rules.recovery_master)};
+  std::vector<NodeRole> out{NodeRole::all()};
+  for (int node = 1; node <= rules.nodes; ++node)
+    if (node != message.from) out.emplace_back(node);
+  return out;
+}
+
+}  // namespace
+
+std::vector<SweepPoint> derive_points(const std::vector<ClusterMessage>& recording, const PointRules& rules) {
+  constexpr size_t kRunsPerWriteClass = 2;
+  std::vector<SweepPoint> out;
+  const auto add = [&](const ClusterMessage& message, const FaultTrigger& trigger, int rank) {
+    for (const NodeRole& master : recovery_masters_for(message, rules)) {
+      const bool is_default = master == NodeRole() || rules.recovery_master == "receiver";
+      const std::string name = point_name_of(trigger) + (is_default ? "" : "-master_" + master.name());
+      if (std::ranges::count(out, name, &SweepPoint::name) == 0)
+        out.push_back({name, trigger.recovered_by(master), rank});
+    }
+  };
+  std::map<std::string, std::vector<ClusterMessage>> by_kind;
+  std::set<std::tuple<std::string, int, int, int, size_t>> covered;
+  std::map<std::string, size_t> write_runs;
+  std::string last_write, last_request;
+  int initiator = 0;
+  for (const ClusterMessage& message : recording) {
+    const std::string kind = point_name_of(trigger_for_kind_of(message));
+    if (!rules.is_exhaustive && std::ranges::none_of(rules.focus, [&](const std::string& pattern) {
+          return wildcard_matches(pattern, kind);
+        }))
+      continue;
+    std::vector<ClusterMessage>& earlier = by_kind[kind];
+    const size_t position = position_in_broadcast(message, earlier);
+    bool is_new = false;
+    if (message.to == 0) {
+      is_new = std::exchange(last_write, kind) != kind &&
+               (++write_runs[kind] <= kRunsPerWriteClass || rules.is_exhaustive);
+    } else {
+      if (initiator == 0) initiator = message.from;
+      if (!message.is_reply) last_request = kind;
+      const int role = rules.is_exhaustive || message.from == initiator ? message.from : 0;
+      is_new =
+          covered.emplace(kind, role, rules.is_exhaustive ? message.to : 0, message.status, position).second;
+    }
+    if (is_new)
+      add(message, trigger_for(message, earlier),
+          position > 0 && position == earlier.size() ? kWithinBroadcast
+          : !earlier.empty()                         ? kFurtherOccurrence
+          : message.is_reply                         ? kReply
+                                                     : kRequestOrWrite);
+    earlier.push_back(message);
+  }
+  for (const auto& [kind, messages] : by_kind) {
+    FaultTrigger last = trigger_for(messages.back(), Recording(messages).first(messages.size() - 1));
+    if (rules.is_exhaustive) add(messages.back(), last, kFurtherOccurrence);
+    // No later message stands for a death just after the exchange.
+    last.moment = FaultTrigger::Moment::after;
+    if (kind == last_request) add(messages.back(), last, kRequestOrWrite);
+  }
+  return out;
+}
+
+void sort_by_priority(std::vector<SweepPoint>& points) {
+  std::map<std::string, int> repeats;
+  std::map<std::pair<std::string, int>, int> turns;
+  std::multimap<std::tuple<int, int, int>, SweepPoint> sorted;
+  for (const SweepPoint& point : points)
+    sorted.emplace(
+        std::tuple(std::min(repeats[point.name]++, 1), point.rank, turns[{point.scenario, point.rank}]++),
+        point);
+  points.clear();
+  for (const auto& entry : sorted) points.push_back(entry.second);
+}
+
+void to_json(nlohmann::json& out, const SweepPoint& point) {
+  out = {{"name", point.name},         {"trigger", point.trigger}, {"rank", point.rank},
+         {"scenario", point.scenario}, {"outcome", point.outcome}, {"cause", point.cause}};
+}
+
+void from_json(const nlohmann::json& in, SweepPoint& point) {
+  point = {in.at("name"),     in.at("trigger"), in.at("rank"),
+           in.at("scenario"), in.at("outcome"), in.at("cause")};
+}
+
+}  // namespace o2lab

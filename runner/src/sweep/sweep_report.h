@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Shows the outcomes of the points of a sweep, and its findings.
+#pragma once
+
+#include "sweep/sweep_state.h"
+
+namespace o2lab {
+
+/// Returns a table with one row for each scenario, and a line for each finding and known bug.
+std::string sweep_summary(const SweepState& state);
+std::string sweep_html(const SweepState& state);
+
+}  // namespace o2lab

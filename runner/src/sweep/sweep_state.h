@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// What a run of `o2lab sweep` has done so far. It is stored in the run directory, for --resume.
+#pragma once
+
+#include "base/fd.h"
+#include "sweep/sweep_points.h"
+
+namespace o2lab {
+
+struct SweepSettings {
+  std::vector<std::string> scenarios = {};  ///< patterns, and absolute paths of scripts
+  std::vector<std::string> point_patterns = {};
+  std::string kernel = {}, topology = {};
+  std::string recovery_master = "receiver";
+  bool is_exhaustive = false, is_strict = false;
+  int shard_index = 0, shard_count = 1;
+
+  /// A point's shard follows from its name, because the shards record the scenarios separately.
+  bool selects(const SweepPoint& point) const;
+};
+
+/// The failures that have one cause.
+struct SweepFinding {
+  std::string name = {};
+  std::string cause = {};  ///< see cause_of()
+  SweepPoint point = {};   ///< the first one that failed
+  std::string text = {}, chart = {};
+  std::string repetition = {};  ///< the outcome of its second run, in words; empty before that
+  bool is_confirmed = false;
+};
+
+struct SweepState {
+  SweepSettings settings = {};
+  std::map<std::string, size_t> recorded_events = {};  ///< the number of messages and writes, by scenario
+  std::vector<SweepPoint> points = {};
+  std::vector<SweepFinding> findings = {};
+
+  void save(const fs::path& run_dir) const;
+  /// Throws ErrorKind::input.
+  static SweepState load(const fs::path& run_dir);
+};
+
+/// Remembers for --continue in which order the points have last run.
+class SweepPosition {
+ public:
+  /// A missing or damaged file starts from the beginning.
+  explicit SweepPosition(fs::path file);
+  /// Is greater for a point that has run more recently, and 0 for one that has never run.
+  int64_t turn_of(const SweepPoint& point) const;
+  void mark_run(const SweepPoint& point);
+
+ private:
+  fs::path file_;
+  std::map<std::string, int64_t> turns_;
+};
+
+}  // namespace o2lab

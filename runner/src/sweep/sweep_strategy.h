@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The strategy of `o2lab sweep`: records each scenario, runs its points, and repeats the first point of each
+// distinct failure.
+#pragma once
+
+#include <deque>
+
+#include "bugs/expected_failures.h"
+#include "caseapi/case_spec.h"
+#include "kernel/builds.h"
+#include "run/activity_line.h"
+#include "run/strategy.h"
+#include "sweep/sweep_state.h"
+#include "worker/run_options.h"
+
+namespace o2lab {
+
+class SweepStrategy : public Strategy {
+ public:
+  struct Options {
+    std::vector<CaseSpec> scenarios;
+    KernelBuild kernel = {};
+    ExpectedFailures known = {};
+    std::optional<SweepPosition> position = {};
+    bool only_lists = false;  ///< print the points instead of running them
+    std::FILE* out = stdout;
+  };
+  SweepStrategy(const RunOptions& run, SweepState state, Options options);
+
+  void on_start(WorkerPool& pool) override;
+  void run(WorkerPool& pool) override;
+  std::optional<Trial> next_trial(const Trial* last) override;
+  void on_result(const Trial& trial, CaseResult& result) override;
+  Conclusion conclude(WorkerPool& pool) override;
+
+ private:
+  struct Task {
+    enum class Kind { record, point, repeat } kind;
+    size_t index;  ///< of the scenario, the point or the finding
+  };
+
+  void queue_points();
+  void on_recording(const CaseSpec& scenario, const nlohmann::json& output, CaseResult& result);
+  void on_point(SweepPoint& point, CaseResult& result);
+  void on_repetition(SweepFinding& finding, const CaseResult& result);
+  /// Marks the failure as expected and returns the IDs of the bugs, if known bugs explain it.
+  std::string excuse_known_bugs(const CaseSpec& scenario, CaseResult& result) const;
+  const CaseSpec& scenario_of(const SweepPoint& point) const;
+  void write_folder(const SweepFinding& finding) const;
+  std::string progress_text() const;
+
+  const RunOptions& run_;
+  SweepState state_;
+  Options options_;
+  fs::path run_dir_;
+  std::deque<Task> queue_;
+  std::map<unsigned, Task> running_;  ///< by Trial::repetition
+  unsigned trial_count_ = 0;
+  int errors_in_a_row_ = 0;
+  bool has_unusable_scenario_ = false;
+  const WorkerPool* pool_ = nullptr;
+  ActivityLine status_line_;
+};
+
+}  // namespace o2lab
