@@ -4,38 +4,15 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <charconv>
-#include <cmath>
 #include <optional>
+
+#include "base/units.h"
 
 namespace o2lab {
 
 namespace {
 
-struct UnitSuffix {
-  const char* name;
-  double factor;
-};
-
-/// Parses a number with a unit: "4 s" with {"ms", 1}, {"s", 1000} gives 4000. Empty when number or unit is
-/// invalid, or when the result is not a whole number.
-std::optional<uint64_t> parse_number_with_unit(std::string_view text,
-                                               std::initializer_list<UnitSuffix> units) {
-  if (text.empty() || text.front() < '0' || text.front() > '9') return {};
-  double number = 0;
-  const auto [end, error] =
-      std::from_chars(text.data(), text.data() + text.size(), number, std::chars_format::fixed);
-  if (error != std::errc()) return {};
-  std::string_view unit(end, static_cast<size_t>(text.data() + text.size() - end));
-  while (!unit.empty() && unit.front() == ' ') unit.remove_prefix(1);
-  for (const UnitSuffix& known : units) {
-    if (unit != known.name) continue;
-    const double value = number * known.factor;
-    if (value > 1e18 || std::abs(value - std::round(value)) > 1e-6) return {};
-    return static_cast<uint64_t>(std::llround(value));
-  }
-  return {};
-}
+constexpr const char* kTimeRemedy = R"(write a time with its unit: "4 s", "400 ms" or "1 min")";
 
 std::string toml_type_name(const toml::node& node) {
   switch (node.type()) {
@@ -134,30 +111,46 @@ void TomlReader::read_number(const char* path, double& value, double low, double
 void TomlReader::read_duration(const char* path, Duration& value, Duration low, Duration high) const {
   const toml::node* node = find(path);
   if (!node) return;
-  const std::string text =
-      string_with_unit(*node, path, R"(write a time with its unit: "4 s", "400 ms" or "1 min")");
-  const auto ms = parse_number_with_unit(text, {{"ms", 1}, {"s", 1000}, {"min", 60'000}});
-  if (!ms)
+  const std::string text = string_with_unit(*node, path, kTimeRemedy);
+  const std::optional<Duration> time = parse_time_with_unit(text);
+  if (!time)
     fail_at(node->source(), path,
             "\"{}\" is not a time in whole milliseconds; write \"4 s\", \"400 ms\" or \"1 min\"", text);
-  if (*ms < static_cast<uint64_t>(low / 1ms) || *ms > static_cast<uint64_t>(high / 1ms))
+  if (*time < low || *time > high)
     fail_at(node->source(), path, "\"{}\" is out of range {}..{}", text, format_toml_duration(low),
             format_toml_duration(high));
-  value = std::chrono::milliseconds(*ms);
+  value = *time;
 }
 
-void TomlReader::read_byte_size(const char* path, uint64_t& value, uint64_t low, uint64_t high) const {
+std::vector<std::string> TomlReader::read_as_text(const char* path, TomlType type) const {
   const toml::node* node = find(path);
-  if (!node) return;
-  const std::string text =
-      string_with_unit(*node, path, R"(write a size with its unit: "256 MiB" or "1 GiB")");
-  const auto mib = parse_number_with_unit(text, {{"MiB", 1}, {"GiB", 1024}, {"TiB", 1 << 20}});
-  if (!mib)
-    fail_at(node->source(), path, "\"{}\" is not a size in whole MiB; write \"256 MiB\" or \"1 GiB\"", text);
-  if (*mib < low >> 20 || *mib > high >> 20)
-    fail_at(node->source(), path, "\"{}\" is out of range {}..{}", text, format_toml_size(low),
-            format_toml_size(high));
-  value = *mib << 20;
+  if (!node) return {};
+  switch (type) {
+    case TomlType::string:
+      return {*read_string(path)};
+    case TomlType::size:
+      return {string_with_unit(*node, path, R"(write a size with its unit: "256 MiB" or "1 GiB")")};
+    case TomlType::time:
+      return {string_with_unit(*node, path, kTimeRemedy)};
+    case TomlType::integer:
+      if (const auto number = node->value_exact<int64_t>()) return {std::to_string(*number)};
+      fail_at(node->source(), path, "is a {}; write a whole number", toml_type_name(*node));
+    case TomlType::boolean: {
+      bool truth = false;
+      read_boolean(path, truth);
+      return {truth ? "true" : "false"};
+    }
+    case TomlType::list:
+      break;
+  }
+  std::vector<std::string> items;
+  read_string_list(path, items);
+  return items;
+}
+
+std::string TomlReader::location_of(const char* path) const {
+  const toml::node* node = find(path);
+  return format_location(node ? node->source() : toml::source_region{}, path);
 }
 
 void TomlReader::read_boolean(const char* path, bool& value) const {

@@ -12,12 +12,13 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/fd.h"
+#include "base/units.h"
 
 namespace o2lab {
 
 /// Formats a duration the way TomlReader::read_duration() reads it: "4 s", "400 ms", "1 min".
 std::string format_toml_duration(Duration d);
-/// Formats a size the way TomlReader::read_byte_size() reads it: "256 MiB", "1 GiB".
+/// Formats a size the way parse_size_with_unit() reads it: "256 MiB", "1 GiB".
 std::string format_toml_size(uint64_t bytes);
 
 /// A table of a TOML file and its allowed keys; an empty name means the top level of the file.
@@ -52,10 +53,13 @@ class TomlReader {
   }
   void read_number(const char* path, double& value, double low, double high) const;
   void read_duration(const char* path, Duration& value, Duration low, Duration high) const;
-  void read_byte_size(const char* path, uint64_t& value, uint64_t low, uint64_t high) const;
   void read_boolean(const char* path, bool& value) const;
   std::optional<std::string> read_string(const char* path) const;
   void read_string_list(const char* path, std::vector<std::string>& value) const;
+  /// Returns the text of a value, or of each item of a list. The result is empty if the key is missing.
+  std::vector<std::string> read_as_text(const char* path, TomlType type) const;
+  /// Returns the start of a message about a key: "lab/x.toml:7: disk.slots".
+  std::string location_of(const char* path) const;
   void require(const char* path) const;
 
   /// Throws ErrorKind::input about the key `path`. The message has the key's line number if the key is in the

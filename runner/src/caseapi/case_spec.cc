@@ -6,8 +6,8 @@
 
 #include "caseapi/case_stacks.h"
 #include "caseapi/case_storage.h"
+#include "caseapi/settings.h"
 #include "caseapi/topology_file.h"
-#include "cluster/requirements_text.h"
 #include "kernel/kernel_ref.h"
 #include "stack/stack.h"
 
@@ -23,10 +23,28 @@ std::vector<RegisteredCase>& case_registry() {
 /// Cases are registered before main() starts, so an invalid value cannot be thrown.
 CaseOption requirement_option(const char* setting, std::string text) {
   return [setting, text = std::move(text)](CaseSpec& spec) {
-    const std::string error = find_requirement_key(setting)->parse(text, spec.requirements);
-    if (!error.empty() && spec.declaration_error.empty())
-      spec.declaration_error = fmt::format("{}: {}", setting, error);
+    try {
+      find_setting(setting)->to_case({setting, text}, spec);
+    } catch (const Error& error) {
+      if (spec.declaration_error.empty()) spec.declaration_error = error.what();
+    }
   };
+}
+
+/// Returns whether kAutoTopology gives this case the kernel's timeouts. They must be cheap, and
+/// kernel-defaults must have all else that the case asks for.
+bool gets_kernel_timeouts(const CaseSpec& spec) {
+  static const std::set<std::string> differ_only_in_timeouts{"",
+                                                             "one-node",
+                                                             "two-node",
+                                                             "three-node",
+                                                             "five-node",
+                                                             "patient-three-node",
+                                                             "three-node-idle-first",
+                                                             "stack-three-node",
+                                                             "stack-five-node"};
+  return !spec.real_time && spec.nodes <= 5 && differ_only_in_timeouts.contains(spec.topology) &&
+         last_value_of(spec.settings, "Topology") == nullptr;
 }
 
 }  // namespace
@@ -69,12 +87,15 @@ const char* name_of(Selection selection) {
 }
 
 std::string effective_topology_name(const CaseSpec& spec, const std::string& run_topology) {
+  if (run_topology == kAutoTopology)
+    return effective_topology_name(spec, gets_kernel_timeouts(spec) ? kKernelDefaultsTopology : "");
   if (!run_topology.empty()) {
     static const std::string kStack = "stack-";
     return spec.topology.starts_with(kStack) && has_topology(kStack + run_topology) ? kStack + run_topology
                                                                                     : run_topology;
   }
   if (!spec.topology.empty()) return spec.topology;
+  if (spec.nodes > 5) return "sixteen-node";
   return spec.nodes <= 2 ? "two-node" : spec.nodes == 3 ? "three-node" : "five-node";
 }
 

@@ -10,6 +10,7 @@
 #include "base/strings.h"
 #include "caseapi/case_storage.h"
 #include "caseapi/series_parts.h"
+#include "caseapi/settings.h"
 #include "caseapi/topology_file.h"
 #include "stack/file_systems.h"
 #include "stack/stack.h"
@@ -147,14 +148,20 @@ void apply_stack_defaults(CaseSpec& spec) {
     spec.topology = fmt::format("{}-{}-node", row.image, spec.nodes > 3 ? "five" : "three");
 }
 
+std::string stored_topology_name(const std::string& run_topology) {
+  if (run_topology.empty()) return kTopologyPerCase;
+  return run_topology == kAutoTopology ? kKernelDefaultsTopology : run_topology;
+}
+
 Topology topology_of_case(const CaseSpec& spec, const std::string& run_topology) {
   Topology topology = find_topology(effective_topology_name(spec, run_topology));
-  topology.fence_method = spec.fence_method;
+  if (spec.fence_method != FenceMethod::reset) topology.fence_method = spec.fence_method;
   topology.heartbeat_mode = spec.heartbeat_mode;
   topology.stack = effective_stack(spec);
   topology.file_system = spec.file_system;
   if (!spec.dlm_protocol.empty()) topology.dlm_protocol = spec.dlm_protocol;
-  if (!spec.format.empty()) topology.format = spec.format;
+  append_mkfs_options(topology.format, spec.format);
+  apply_settings_to_topology(spec, topology);
   if (!spec.declaration_error.empty())
     fail(ErrorKind::input, "{}:{}: {}", spec.file, spec.line, spec.declaration_error);
   topology.require(spec.requirements);

@@ -11,6 +11,14 @@
 
 namespace o2lab {
 
+inline constexpr const char* kKernelDefaultsTopology = "kernel-defaults";
+/// The value of --topology with which a case on the lab's clock gets kKernelDefaultsTopology, unless it needs
+/// another one. Every other case gets its own topology.
+inline constexpr const char* kAutoTopology = "auto";
+
+/// Returns the name under which the results and the history of a run with this --topology are stored.
+std::string stored_topology_name(const std::string& run_topology);
+
 /// Sets the stack and file system of a case, then calls apply_stack_defaults(). Throws ErrorKind::input if
 /// the stack is unknown, cannot mount this file system, or lacks the case's Ready state.
 void set_case_stack(CaseSpec& spec, const std::string& stack, const std::string& file_system);

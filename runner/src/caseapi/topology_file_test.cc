@@ -116,9 +116,8 @@ TEST(Topology, AcceptsAThresholdOfThree) {
 }
 
 TEST(TopologyErrors, NamesFileLineAndKey) {
-  EXPECT_EQ(
-      error_of(valid_file_with("dead_threshold = 4", "dead_threshold = 2")),
-      "lab/x.toml:9: heartbeat.dead_threshold: 2 is out of range 3..254 (samples of 2 s); use at least 4");
+  EXPECT_EQ(error_of(valid_file_with("dead_threshold = 4", "dead_threshold = 2")),
+            "lab/x.toml:9: heartbeat.dead_threshold: \"2\": use a number from 3 to 254");
 }
 
 struct Bad {
@@ -134,11 +133,10 @@ TEST_P(TopologyRefuses, WithOneLine) {
 INSTANTIATE_TEST_SUITE_P(
     Files, TopologyRefuses,
     testing::Values(
-        Bad{"nodes = 3", "nodes = 0", "x.toml:2: cluster.nodes: 0 is out of range 1..16"},
-        Bad{"nodes = 3", "nodes = 17", "x.toml:2: cluster.nodes: 17 is out of range 1..16"},
+        Bad{"nodes = 3", "nodes = 0", "x.toml:2: cluster.nodes: \"0\": use a number from 1 to 16"},
+        Bad{"nodes = 3", "nodes = 17", "x.toml:2: cluster.nodes: \"17\": use a number from 1 to 16"},
         Bad{"nodes = 3", "nodes = 99999999999999999999", "x.toml:2: not TOML"},
-        Bad{"nodes = 3", "nodes = \"3\"",
-            "x.toml:2: cluster.nodes: is a string; write a whole number, 1..16"},
+        Bad{"nodes = 3", "nodes = \"3\"", "x.toml:2: cluster.nodes: is a string; write a whole number"},
         Bad{"nodes = 3", "nodes = 3.0", "x.toml:2: cluster.nodes: is a decimal number"},
         Bad{"nodes = 3\n", "", "x.toml:1: cluster.nodes: is missing"},
         Bad{"nodes = 3", "nodes = 3\nnoodles = 4",
@@ -150,8 +148,7 @@ INSTANTIATE_TEST_SUITE_P(
         Bad{"nodes = 3", "nodes = 3\nname = \"my-lab\"",
             "cluster.name: \"my-lab\" is not 1 to 16 letters and digits"},
         Bad{"nodes = 3", "nodes = 3\nname = \"abcdefghijklmnopq\"", "cluster.name"},
-        Bad{"nodes = 3", "nodes = 3\nfence_method = \"stonith\"",
-            "\"stonith\" is not a fence method; use \"reset\""},
+        Bad{"nodes = 3", "nodes = 3\nfence_method = \"stonith\"", "\"stonith\": use reset or panic"},
         Bad{"nodes = 3", "nodes = 3\nfence_method = true", "x.toml:3: cluster.fence_method: is a boolean"},
         Bad{"\"256 MiB\"", "\"256 MiB\"\nhost_power = 1",
             "node.host_power: is a whole number; write true or false"},
@@ -161,20 +158,19 @@ INSTANTIATE_TEST_SUITE_P(
         Bad{"\"256 MiB\"", "\"256 MiB\"\nkernels = [\"lab@\"]", "\"lab@\" is not a kernel name"},
         Bad{"\"256 MiB\"", "\"256 MiB\"\nkernels = [\"\", \"\", \"\", \"lab\"]", "4 kernels for 3 nodes"},
         Bad{"\"256 MiB\"", "256", "x.toml:4: node.memory: has no unit; write a size with its unit"},
-        Bad{"\"256 MiB\"", "\"256 MB\"", "\"256 MB\" is not a size in whole MiB"},
-        Bad{"\"256 MiB\"", "\"32 MiB\"", "\"32 MiB\" is out of range 64 MiB..64 GiB"},
+        Bad{"\"256 MiB\"", "\"256 kB\"", "\"256 kB\": use a size"},
+        Bad{"\"256 MiB\"", "\"32 MiB\"", "\"32 MiB\": use a size from 64 MiB to 64 GiB"},
         Bad{"\"256 MiB\"", "\"99999999999 TiB\"", "node.memory"},
-        Bad{"\"256 MiB\"", "\"-256 MiB\"", "is not a size"},
-        Bad{"\"512 MiB\"", "\"64 MiB\"\nvolumes = 5", "disk.volumes: 5 is out of range 1..4"},
+        Bad{"\"256 MiB\"", "\"-256 MiB\"", "use a size"},
+        Bad{"\"512 MiB\"", "\"64 MiB\"\nvolumes = 5", "disk.volumes: \"5\": use a number from 1 to 4"},
         Bad{"size = \"512 MiB\"\nslots = 4", "size = \"64 MiB\"\nslots = 16",
             "disk.size: \"64 MiB\" cannot hold the journals of 16 slots; use at least \"96 MiB\""},
         Bad{"slots = 4", "slots = 2", "x.toml:7: disk.slots: 2 slots cannot hold 3 nodes; use at least 3"},
         Bad{"\"4 s\"", "4", "x.toml:11: o2net.idle_timeout: has no unit; write a time with its unit"},
-        Bad{"\"4 s\"", "\"4\"", "\"4\" is not a time in whole milliseconds"},
-        Bad{"\"4 s\"", "\"4 us\"", "is not a time"},
-        Bad{"\"4 s\"", "\"0.5 ms\"", "is not a time in whole milliseconds"},
-        Bad{"\"4 s\"", "\"1e3 s\"", "is not a time"}, Bad{"\"4 s\"", "\"\"", "is not a time"},
-        Bad{"\"4 s\"", "\"11 min\"", "\"11 min\" is out of range 500 ms..10 min"},
+        Bad{"\"4 s\"", "\"4\"", "\"4\": use a time"}, Bad{"\"4 s\"", "\"4 us\"", "use a time"},
+        Bad{"\"4 s\"", "\"0.5 ms\"", "use a time"}, Bad{"\"4 s\"", "\"1e3 s\"", "use a time"},
+        Bad{"\"4 s\"", "\"\"", "use a time"},
+        Bad{"\"4 s\"", "\"11 min\"", "\"11 min\": use a time from 500 ms to 10 min"},
         Bad{"\"4 s\"", "\"1 s\"",
             "x.toml:12: o2net.keepalive_delay: \"1 s\" is not below o2net.idle_timeout (\"1 s\"), which the kernel"},
         Bad{"[node]", "[node", "x.toml:3: not TOML"},

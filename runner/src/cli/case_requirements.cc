@@ -7,7 +7,6 @@
 #include "caseapi/case_stacks.h"
 #include "cli/inputs.h"
 #include "cli/selection.h"
-#include "cluster/requirements_text.h"
 #include "cluster/suite_disk.h"
 #include "kernel/custom_kernels.h"
 #include "kernel/kernel_ref.h"
@@ -67,18 +66,6 @@ void convert_suite_disk(const RunOptions& run, const fs::path& disk, const StopF
 }
 
 }  // namespace
-
-void add_requirement_options(Args& args, Requirements& requirements) {
-  for (const RequirementKey& key : requirement_keys())
-    args.add_repeated_callback(
-            key.option,
-            [&key, &requirements](const std::string& text) {
-              if (const std::string error = key.parse(text, requirements); !error.empty())
-                fail(ErrorKind::input, "{}: {}", key.option, error);
-            },
-            key.help)
-        .group("Requirements");
-}
 
 std::string kernel_for_case(const RunOptions& run, const CaseSpec& spec, const std::string& kernel,
                             const StopFd& stop) {

@@ -13,9 +13,6 @@
 
 namespace o2lab {
 
-/// Declares --modules, --packages and the other options that add to `requirements`.
-void add_requirement_options(Args& args, Requirements& requirements);
-
 /// Returns the name of a kernel that is like `kernel` and has the options that the case requires. Compiles
 /// its flavour if necessary; see build_kernel_with_options().
 std::string kernel_for_case(const RunOptions& run, const CaseSpec& spec, const std::string& kernel,

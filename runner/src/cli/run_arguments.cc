@@ -4,8 +4,11 @@
 namespace o2lab {
 
 WorkerPool::Limits pool_limits_for(const RunArguments& options) {
+  Duration longest{};
+  for (const RegisteredCase* one : cases_selected_by(options))
+    longest = std::max(longest, one->spec.time_limit.value_or(Duration::zero()));
   return {.workers = parallel_worker_count(options.jobs, options.run.accel),
-          .trial_timeout = kDefaultTrialTimeout + options.suite_timeout.value_or(Duration::zero()),
+          .trial_timeout = kDefaultTrialTimeout + longest,
           .budget_end = options.budget_end};
 }
 

@@ -24,8 +24,8 @@ struct RunArguments : CaseChoice {
   double within = 0.1;   ///< --within: the required half-width of the confidence interval of the failure rate
   std::string against;   ///< --against: the kernel to compare with, FLAVOUR or FLAVOUR@PART
   std::string expected;  ///< --expected: the file of expected failures to use instead of cases/expected.toml
-  std::string known_bugs = "auto";  ///< --known-bugs: auto, excuse or strict
-  Requirements requirements;        ///< --modules, --packages, …: added to every selected case
+  std::string known_bugs = "auto";     ///< --known-bugs: auto, excuse or strict
+  std::vector<SettingValue> settings;  ///< --nodes, --modules, …: applied to every selected case
   bool fail_on_skip = false;
   bool build_only = false;
   std::string resume_dir;                           ///< directory of the run to resume
@@ -37,10 +37,9 @@ struct RunArguments : CaseChoice {
   std::map<std::string, Duration>
       planned_durations;  ///< the expected duration of each case, from the plan file
 
-  std::string suite;                      ///< directory of an external test suite; empty: none
-  std::vector<std::string> command;       ///< the command that runs the external suite
-  std::string node;                       ///< the node on which the external suite runs
-  std::optional<Duration> suite_timeout;  ///< --timeout for the external suite
+  std::string suite;                 ///< directory of an external test suite; empty: none
+  std::vector<std::string> command;  ///< the command that runs the external suite
+  std::string node;                  ///< the node on which the external suite runs
 };
 
 /// Returns the number of workers and the trial timeout that the options ask for.

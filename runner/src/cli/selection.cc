@@ -213,7 +213,7 @@ std::string case_skip_reason(const RunOptions& run_options, const CaseSpec& spec
 void select_cases_by_cluster_stack(CaseChoice& choice, const std::string& run_topology) {
   StackChoice stack_choice{choice.stacks, choice.file_systems};
   std::vector<std::string> storages = choice.storages;
-  if (!run_topology.empty() && run_topology != kShortTimeoutsTopology) {
+  if (!run_topology.empty() && run_topology != kShortTimeoutsTopology && run_topology != kAutoTopology) {
     const Topology topology = find_topology(run_topology);
     if (stack_choice.stacks.empty() && topology.stack != Topology().stack)
       stack_choice.stacks = {topology.stack};
@@ -273,11 +273,13 @@ void load_and_select_cases(CaseChoice& choice, const RunOptions& run) {
 std::string default_topology(const CaseChoice& choice, const RunOptions& run) {
   // Only the command line counts. The same command must test the same timeouts on every host.
   const bool asks_for_real_time = run.clock ? run.clock->is_real_time() : !run.libvirt_uri.empty();
-  const std::vector<RegisteredCase>& all = all_cases();
-  const bool uses_lab_time = std::any_of(all.begin(), all.end(), [&](const RegisteredCase& one) {
-    return !one.spec.real_time && is_case_selected(choice, one);
-  });
-  return choice.selection == "nightly" || (uses_lab_time && !asks_for_real_time) ? "kernel-defaults" : "";
+  if (choice.selection == "nightly") return kKernelDefaultsTopology;
+  // If no case gets the kernel's timeouts, both results mean the same, and the empty one describes the run.
+  const bool has_kernel_timeouts =
+      std::ranges::any_of(cases_selected_by(choice), [](const RegisteredCase* one) {
+        return effective_topology_name(one->spec, kAutoTopology).ends_with(kKernelDefaultsTopology);
+      });
+  return has_kernel_timeouts && !asks_for_real_time ? kAutoTopology : "";
 }
 
 }  // namespace o2lab

@@ -73,10 +73,8 @@ std::string case_skip_reason(const RunOptions& run_options, const CaseSpec& spec
 /// of `topology`.
 void select_cases_by_cluster_stack(CaseChoice& choice, const std::string& topology);
 
-/// Returns the topology that `o2lab run` and `o2lab bisect` use without --topology. The result is
-/// "kernel-defaults" (the kernel's long default timeouts), whatever the accelerator. It is empty, so that
-/// each case uses its own topology with short timeouts, if --clock real, --connect or all selected cases
-/// require real time and the selection is not the nightly one.
+/// Returns the value of --topology that `run`, `try` and `bisect` use by default, whatever the accelerator.
+/// The topology that a case gets from it does not depend on the other cases.
 std::string default_topology(const CaseChoice& choice, const RunOptions& run);
 
 }  // namespace o2lab

@@ -26,10 +26,18 @@ std::string topology_for(const std::string& name, const char* clock, const char*
 }
 
 TEST(DefaultTopology, UsesKernelTimeoutsIfIdleTimeIsSkipped) {
-  EXPECT_EQ(topology_for("Case", "auto"), "kernel-defaults");
+  EXPECT_EQ(topology_for("Case", "auto"), "auto");
   EXPECT_EQ(topology_for("Case", "real"), "");
   EXPECT_EQ(topology_for("Script", "auto"), "") << "a script waits in real time";
-  EXPECT_EQ(topology_for("*", "auto"), "kernel-defaults");
+}
+
+TEST(DefaultTopology, DoesNotDependOnTheOtherCases) {
+  const std::string together = topology_for("*", "auto");
+  for (const auto& [name, topology] :
+       {std::pair("Case", "kernel-defaults"), std::pair("Script", "three-node")})
+    for (const std::string& of_run : {together, topology_for(name, "auto")})
+      EXPECT_EQ(effective_topology_name(find_case(std::string("SelectionTest.") + name)->spec, of_run),
+                topology);
 }
 
 TEST(DefaultTopology, DoesNotDependOnTheAccelerator) {
@@ -37,7 +45,7 @@ TEST(DefaultTopology, DoesNotDependOnTheAccelerator) {
   for (const Accel accel : {Accel::automatic, Accel::kvm, Accel::tcg}) {
     RunOptions run;
     run.accel = accel;
-    EXPECT_EQ(default_topology({{"SelectionTest.Case"}, "lab-test", {}, {}}, run), "kernel-defaults");
+    EXPECT_EQ(default_topology({{"SelectionTest.Case"}, "lab-test", {}, {}}, run), "auto");
   }
 }
 

@@ -5,6 +5,7 @@
 
 #include "base/error.h"
 #include "base/installed.h"
+#include "caseapi/settings.h"
 #include "caseapi/topology_file.h"
 #include "cli/remote_host.h"
 #include "kernel/builds.h"
@@ -27,6 +28,12 @@ fs::path validated_suite_dir(const RunArguments& options, const StopFd& stop) {
   return dir;
 }
 
+Duration suite_time_limit(const RunArguments& options) {
+  CaseSpec spec;
+  if (const SettingValue* limit = last_value_of(options.settings, "Timeout")) apply_setting(*limit, spec);
+  return spec.time_limit.value_or(SuiteProgram::kDefaultTimeLimit);
+}
+
 }  // namespace
 
 void add_suite_options(Args& args, RunArguments& options) {
@@ -38,13 +45,6 @@ void add_suite_options(Args& args, RunArguments& options) {
   args.add("--on", options.node, "Nodes that run the suite's command: node1 or all")
       .one_of({"node1", "all"})
       .shows_default("node1")
-      .needs(suite)
-      .group(group);
-  args.add_callback<int>(
-          "--timeout", [&options](int seconds) { options.suite_timeout = std::chrono::seconds(seconds); },
-          "Timeout for the suite's command in seconds. Default: 900")
-      .shows_type("SECONDS")
-      .in_range(1, 86400 * 7)
       .needs(suite)
       .group(group);
 
@@ -79,9 +79,9 @@ ExternalSuite::ExternalSuite(const RunArguments& given, const StopFd& stop)
       suite_dir_(validated_suite_dir(given, stop)),
       image_(suite_dir_, find_topology(given.run.topology.empty() ? "three-node" : given.run.topology),
              stop) {
-  options_.patterns = {register_suite({suite_dir_, join_remote_command(given.command), given.node == "all",
-                                       given.suite_timeout.value_or(SuiteProgram::kDefaultTimeLimit)},
-                                      image_.topology_file_path())};
+  options_.patterns = {register_suite(
+      {suite_dir_, join_remote_command(given.command), given.node == "all", suite_time_limit(given)},
+      image_.topology_file_path())};
   options_.run.topology.clear();  // the case has its own topology
 }
 

@@ -96,24 +96,6 @@ std::string parse_required_config(const std::string& text, Requirements& out) {
   return "";
 }
 
-std::string parse_required_cpus(const std::string& text, Requirements& out) {
-  const int cpus = parse_number<int>(text).value_or(0);
-  if (cpus < 1 || cpus > 16) return fmt::format("\"{:.60}\": use a number from 1 to 16", text);
-  out.cpus = cpus;
-  return "";
-}
-
-std::string parse_required_memory(const std::string& text, Requirements& out) {
-  static const Pattern size("([0-9]{1,6}) ?([mg])(i?b)?");
-  const auto match = size.match_whole(lower_case(text.substr(0, 60)));
-  const uint64_t bytes =
-      match ? parse_number<uint64_t>(match->groups[1]).value_or(0) << (match->groups[2] == "m" ? 20 : 30) : 0;
-  if (bytes < 64ULL << 20 || bytes > 64ULL << 30)
-    return fmt::format("\"{:.60}\": use a size from 64M to 64G, such as 512M or 2G", text);
-  out.memory = bytes;
-  return "";
-}
-
 std::string parse_required_mount_options(const std::string& text, Requirements& out) {
   // The options become part of shell commands and of Pacemaker's XML.
   static const Pattern option("[A-Za-z_][-A-Za-z0-9_]*(=[-A-Za-z0-9_.:/=+@]+)?");
@@ -155,25 +137,20 @@ std::string Requirements::mount_options(const std::string& first) const {
 
 const std::vector<RequirementKey>& requirement_keys() {
   static const std::vector<RequirementKey> keys{
-      {"Modules", "--modules", "node.modules", "Kernel modules to load on every node: dm_multipath,nfsd",
-       parse_required_modules, [](const Requirements& in) { return joined_by_spaces(in.modules); }},
-      {"Packages", "--packages", "node.packages", "Debian packages to add to the nodes' image: lvm2,strace",
-       parse_required_packages, [](const Requirements& in) { return joined_by_spaces(in.packages); }},
-      {"Cmdline", "--cmdline", "node.cmdline", "Parameters to add to the kernel command line: preempt=full",
-       parse_required_cmdline, [](const Requirements& in) { return joined_by_spaces(in.cmdline); }},
-      {"Config", "--config", "node.config",
-       "Kernel options: CONFIG_SECURITY_SMACK=y. If the kernel has other values, a whole kernel is compiled, once",
-       parse_required_config, format_required_config},
-      {"Cpus", "--cpus", nullptr, "CPUs of each node, 1 to 16. Default: those of the topology",
-       parse_required_cpus,
+      {"Modules", parse_required_modules,
+       [](const Requirements& in) { return joined_by_spaces(in.modules); }},
+      {"Packages", parse_required_packages,
+       [](const Requirements& in) { return joined_by_spaces(in.packages); }},
+      {"Cmdline", parse_required_cmdline,
+       [](const Requirements& in) { return joined_by_spaces(in.cmdline); }},
+      {"Config", parse_required_config, format_required_config},
+      {"Cpus", nullptr,
        [](const Requirements& in) { return in.cpus > 0 ? std::to_string(in.cpus) : std::string(); }},
-      {"Memory", "--memory", nullptr, "Memory of each node: 512M, 2G. Default: that of the topology",
-       parse_required_memory,
+      {"Memory", nullptr,
        [](const Requirements& in) {
          return in.memory > 0 ? fmt::format("{}M", in.memory >> 20) : std::string();
        }},
-      {"Mount", "--mount", "disk.mount", "Mount options of the volumes: noatime,data=writeback",
-       parse_required_mount_options, [](const Requirements& in) { return in.mount_options(); }},
+      {"Mount", parse_required_mount_options, [](const Requirements& in) { return in.mount_options(); }},
   };
   return keys;
 }
@@ -188,17 +165,6 @@ std::map<std::string, std::string> requirements_as_text(const Requirements& requ
   std::map<std::string, std::string> out;
   for (const RequirementKey& key : requirement_keys())
     if (std::string text = key.format(requirements); !text.empty()) out[key.setting] = std::move(text);
-  return out;
-}
-
-Requirements requirements_from_text(const std::map<std::string, std::string>& settings,
-                                    const std::string& source) {
-  Requirements out;
-  for (const auto& [setting, text] : settings) {
-    const RequirementKey* key = find_requirement_key(setting);
-    const std::string error = key == nullptr ? "no such requirement" : key->parse(text, out);
-    if (!error.empty()) fail(ErrorKind::input, "{}: {}: {}", source, setting, error);
-  }
   return out;
 }
 

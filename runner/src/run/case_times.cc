@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/strings.h"
 #include "base/user_text.h"
+#include "caseapi/case_stacks.h"
 #include "report/json.h"
 #include "vm/node_clock.h"
 #include "worker/lab_context.h"
@@ -21,8 +22,7 @@ std::vector<RunResult> recent_runs_like(const RunOptions& options) {
   for (const fs::path& dir : recent_run_dirs(options.results_dir)) {
     try {
       RunResult run = read_results(dir);
-      if (run.topology == (options.topology.empty() ? kTopologyPerCase : options.topology))
-        runs.push_back(std::move(run));
+      if (run.topology == stored_topology_name(options.topology)) runs.push_back(std::move(run));
     } catch (const Error&) {
       continue;  // the run has not finished
     }
@@ -120,7 +120,8 @@ void choose_accelerators(RunOptions& options) {
   const std::vector<RunResult> runs = recent_runs_like(options);
   CaseTimesByName preferred = times_measured_in(runs), fallback = read_case_times(options.repository);
   // Where the table applies, it keeps the choice independent of the load on the host.
-  if (options.flavour == "stock" && options.topology == "kernel-defaults") preferred.swap(fallback);
+  if (options.flavour == "stock" && stored_topology_name(options.topology) == kKernelDefaultsTopology)
+    preferred.swap(fallback);
   preferred.merge(fallback);
   options.kvm_cases = cases_faster_with_kvm(preferred, runs);
 }

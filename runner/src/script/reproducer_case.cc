@@ -8,6 +8,8 @@
 #include "base/process.h"
 #include "base/strings.h"
 #include "caseapi/lab.h"
+#include "caseapi/setting_values.h"
+#include "caseapi/settings.h"
 #include "judge/case_skip.h"
 #include "judge/taint_audit.h"
 #include "kernel/kernel_builder.h"
@@ -28,32 +30,11 @@ namespace {
 /// cannot be killed before the lab gives up.
 constexpr Duration kReproducerStepTimeout = 300s;
 
-struct ReproducerSettings {
-  ScriptHeader header;
-  Duration time_limit = 60s;
-  std::vector<std::string> arguments = {};
-  std::string directory = {};
+constexpr Duration kDefaultReproducerTimeLimit = 60s;
 
-  bool has(std::string_view key) const {
-    return std::ranges::any_of(header.settings, [&](const ScriptSetting& one) { return one.key == key; });
-  }
-};
-
-ReproducerSettings read_reproducer_settings(const fs::path& file, const std::string& text) {
-  const ScriptSyntax syntax = parse_script(comments_as_script(file, text));
-  ReproducerSettings out{read_header(file, syntax)};
-  for (const ScriptSetting& one : out.header.settings)
-    if (const std::optional<int> seconds = parse_number<int>(one.value); seconds && one.key == "Timeout")
-      out.time_limit = std::chrono::seconds(*seconds);
-  for (const auto& [line, comment] : syntax.comments) {
-    if (syntax.first_command_line != 0 && line > syntax.first_command_line) break;
-    const size_t colon = comment.find(':');
-    if (colon == std::string::npos) continue;
-    const std::string key = lower_case(trimmed(comment.substr(0, colon), "# \t"));
-    if (key == "arguments") out.arguments = split_words(comment.substr(colon + 1));
-    if (key == "directory") out.directory = trimmed(comment.substr(colon + 1));
-  }
-  return out;
+std::string text_of_setting(const CaseSpec& spec, const char* name) {
+  const SettingValue* value = last_value_of(spec.settings, name);
+  return value != nullptr ? value->text : "";
 }
 
 /// A shell command on node 1. It runs through `o2lab exec`, so that a kernel report can abort the wait for
@@ -152,12 +133,14 @@ void require_reproducer_activity(Lab& lab, const ReproducerActivity& activity, c
 CaseSpec load_reproducer(const fs::path& file) {
   const std::string text = read_reproducer(file);
   CaseSpec spec = script_spec(fs::absolute(file), comments_as_script(file, text));
-  const ReproducerSettings settings = read_reproducer_settings(file, text);
-  if (!settings.has("Guards")) spec.guards = file.filename().native() + " causes no kernel report";
-  if (!settings.has("Nodes")) spec.nodes = 1;
+  if (!spec.real_time)
+    reject_setting(*last_value_of(spec.settings, "Clock"),
+                   "a reproducer always runs in real time: remove the line");
+  const auto has = [&](const char* name) { return last_value_of(spec.settings, name) != nullptr; };
+  if (!has("Guards")) spec.guards = file.filename().native() + " causes no kernel report";
+  if (!has("Nodes")) spec.nodes = 1;
   const bool describes_cluster =
-      std::ranges::any_of(std::array{"Ready", "Fs", "Stack", "Format", "Mode", "Mount", "Storage"},
-                          [&](const char* key) { return settings.has(key); });
+      std::ranges::any_of(std::array{"Ready", "Fs", "Stack", "Format", "Mode", "Mount", "Storage"}, has);
   if (mounts_damaged_images(file, text) && !describes_cluster) spec.ready = Ready::booted;
   // syzkaller's programs keep several images in memory at once.
   if (is_generated_by_syzkaller(file, text) && spec.requirements.memory == 0)
@@ -175,11 +158,13 @@ void run_reproducer(Lab& lab) {
     throw CaseSkipped("the kernel was built without gfs2.ko: make kernel");
   const fs::path file = lab.spec().file;
   const std::string text = read_reproducer(file);
-  const ReproducerSettings settings = read_reproducer_settings(file, text);
-  for (const Finding& warning : settings.header.warnings) lab.record().warn(warning);
+  const Duration time_limit = lab.spec().time_limit.value_or(kDefaultReproducerTimeLimit);
+  for (const Finding& warning : read_header(file, parse_script(comments_as_script(file, text))).warnings)
+    lab.record().warn(warning);
   const fs::path stored = lab.cluster().plan().log_dir / stored_reproducer_name(file);
   write_file(stored, text);
-  ReproducerProgram program = prepare_reproducer_program(file, settings.arguments);
+  ReproducerProgram program =
+      prepare_reproducer_program(file, split_words(text_of_setting(lab.spec(), "Arguments")));
   if (is_syz_program(file)) program.files[stored.filename()] = stored;
   lab.step("prepare the program");
   run_reproducer_step(lab, "set up the tracing", reproducer_script::set_up());
@@ -187,11 +172,12 @@ void run_reproducer(Lab& lab) {
 
   // The step includes the cleanup, because the report of a crash may arrive after the program has ended.
   lab.step("run the program");
-  ReproducerCommand running(lab, reproducer_script::run(program.command, settings.directory), "program.log");
-  const std::optional<ExitStatus> status = running.wait("the program to end", settings.time_limit);
+  ReproducerCommand running(
+      lab, reproducer_script::run(program.command, text_of_setting(lab.spec(), "Directory")), "program.log");
+  const std::optional<ExitStatus> status = running.wait("the program to end", time_limit);
   const std::string ending =
       fmt::format("the program {}; {}",
-                  status ? "ended with " + status->text() : "was stopped after " + human(settings.time_limit),
+                  status ? "ended with " + status->text() : "was stopped after " + human(time_limit),
                   running.describe_last_output());
   const ReproducerActivity activity = parse_reproducer_activity(
       run_reproducer_step(lab, "stop the program and unmount its images", reproducer_script::finish()));

@@ -2,8 +2,6 @@
 #include "script/script_case.h"
 
 #include <algorithm>
-#include <charconv>
-#include <map>
 #include <set>
 
 #include "base/error.h"
@@ -14,10 +12,9 @@
 #include "bash/script_files.h"
 #include "caseapi/case_stacks.h"
 #include "caseapi/case_storage.h"
-#include "caseapi/series_parts.h"
+#include "caseapi/setting_values.h"
+#include "caseapi/settings.h"
 #include "caseapi/topology_file.h"
-#include "cluster/requirements_text.h"
-#include "kernel/kernel_argument.h"
 #include "reproducer/reproducer_file.h"
 #include "script/reproducer_case.h"
 #include "script/script_header.h"
@@ -31,121 +28,28 @@ namespace o2lab {
 
 namespace {
 
-constexpr int kDefaultScriptTimeoutSeconds = 900;  ///< the default time limit of a script, in seconds
+constexpr Duration kDefaultScriptTimeLimit = 900s;
 /// The maximum number of script commands that are added to the timeline, which is kept in memory. Failure
 /// messages still name later commands.
 constexpr int kMaxTimelineSteps = 10000;
 
-/// One "# Key: value" line of a script's header, with methods that parse the value.
-struct HeaderSetting : ScriptSetting {
-  int number(int min, int max) const {
-    int out = 0;
-    const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), out);
-    if (error != std::errc() || end != value.data() + value.size() || out < min || out > max)
-      fail(ErrorKind::input, "{}: {}: \"{}\": use a number from {} to {}", file_and_line, key, value, min,
-           max);
-    return out;
+/// Takes from the topology that a script names what the script's other settings leave open.
+void inherit_from_own_topology(CaseSpec& spec) {
+  if (spec.topology.empty()) return;
+  Topology own;
+  try {
+    own = find_topology(spec.topology);
+  } catch (const Error&) {
+    return;  // reported when the script is selected; a bundle brings its own topology
   }
-
-  /// Returns the name of a kernel. A relative path starts at the directory of the script.
-  std::string kernel(const std::string& text) const {
-    try {
-      return resolve_kernel_argument(text, fs::path(file_and_line).parent_path()).name();
-    } catch (const Error& error) {
-      fail(error.kind(), "{}: {}: {}", file_and_line, key, error.what());
-    }
-  }
-
-  /// Returns the value without a remark, as in "6.1.0-18-amd64 (Debian 12)". A path may have parentheses.
-  std::string without_remark() const {
-    return trimmed(
-        value.substr(0, std::min(value.find(" #"), value.ends_with(')') ? value.find(" (") : value.size())));
-  }
-
-  /// Parses a value such as "node1=stock node3=@none" and returns the kernel names by node number.
-  std::map<int, std::string> kernels() const {
-    std::map<int, std::string> out;
-    for (const std::string& word : split_words(value)) {
-      const size_t sign = word.find('=');
-      const std::string_view node = std::string_view(word).substr(0, sign);
-      int number = 0;
-      if (node.starts_with("node")) std::from_chars(node.data() + 4, node.data() + node.size(), number);
-      if (fmt::format("node{}", number) != node || number < 1 || number > 16 || sign >= word.size() - 1)
-        fail(ErrorKind::input, "{}: {}: \"{}\": write node2=KERNEL, and separate several entries with spaces",
-             file_and_line, key, word);
-      out[number] = kernel(word.substr(sign + 1));
-    }
-    return out;
-  }
-};
-
-/// Returns the parser of each setting, by its key in lower case. The timeout is only validated here;
-/// script_timeout() reads it.
-const std::map<std::string, void (*)(CaseSpec&, const HeaderSetting&)>& setting_parsers() {
-  static const std::map<std::string, void (*)(CaseSpec&, const HeaderSetting&)> all{
-      {"guards", [](CaseSpec& spec, const HeaderSetting& e) { spec.guards = e.value; }},
-      {"nodes", [](CaseSpec& spec, const HeaderSetting& e) { spec.nodes = e.number(1, 16); }},
-      {"volumes", [](CaseSpec& spec, const HeaderSetting& e) { spec.volumes = e.number(0, 4); }},
-      {"format",
-       [](CaseSpec& spec, const HeaderSetting& e) {
-         if (const std::string message = format_error(e.value); !message.empty())
-           fail(ErrorKind::input, "{}: Format: \"{}\": {}", e.file_and_line, e.value, message);
-         spec.format = e.value;
-       }},
-      {"topology", [](CaseSpec& spec, const HeaderSetting& e) { spec.topology = e.value; }},
-      {"kernel", [](CaseSpec& spec, const HeaderSetting& e) { spec.flavour = e.kernel(e.without_remark()); }},
-      {"kernels", [](CaseSpec& spec, const HeaderSetting& e) { spec.kernels = e.kernels(); }},
-      {"ready",
-       [](CaseSpec& spec, const HeaderSetting& e) {
-         const std::optional<Ready> ready = ready_named(lower_case(e.value));
-         if (!ready)
-           fail(ErrorKind::input,
-                "{}: Ready: \"{}\": use booted, o2cb, heartbeat, mounted, pacemaker or managed",
-                e.file_and_line, e.value);
-         spec.ready = *ready;
-       }},
-      {"mode",
-       [](CaseSpec& spec, const HeaderSetting& e) {
-         if (lower_case(e.value) != "disk" && lower_case(e.value) != "user")
-           fail(ErrorKind::input, "{}: Mode: \"{}\": use disk or user", e.file_and_line, e.value);
-         spec.heartbeat_mode = lower_case(e.value) == "user" ? HeartbeatMode::user : HeartbeatMode::disk;
-         if (spec.heartbeat_mode == HeartbeatMode::user) spec.from_part = series_part::kFirstUserModePart;
-       }},
-      {"stack",
-       [](CaseSpec& spec, const HeaderSetting& e) {
-         spec.any_stack = lower_case(e.value) == "any";
-         if (spec.any_stack) return;
-         spec.stack = lower_case(e.value);
-         if (const std::string message = stack_error(spec.stack, kDefaultFileSystem); !message.empty())
-           fail(ErrorKind::input, "{}: Stack: {}, or any", e.file_and_line, message);
-       }},
-      {"fs",
-       [](CaseSpec& spec, const HeaderSetting& e) {
-         OnFileSystem(lower_case(e.value))(spec);
-         if (const std::string message = file_system_name_error(spec.file_system); !message.empty())
-           fail(ErrorKind::input, "{}: Fs: {}", e.file_and_line, message);
-       }},
-      {"storage",
-       [](CaseSpec& spec, const HeaderSetting& e) {
-         spec.storage = lower_case(e.value);
-         if (const std::string message = storage_name_error(spec.storage); !message.empty())
-           fail(ErrorKind::input, "{}: Storage: {}", e.file_and_line, message);
-       }},
-      {"selection",
-       [](CaseSpec& spec, const HeaderSetting& e) {
-         if (lower_case(e.value) != "lab-test" && lower_case(e.value) != "nightly")
-           fail(ErrorKind::input, "{}: Selection: \"{}\": use lab-test or nightly", e.file_and_line, e.value);
-         spec.selection = lower_case(e.value) == "nightly" ? Selection::nightly : Selection::ci;
-       }},
-      {"timeout", [](CaseSpec&, const HeaderSetting& e) { e.number(1, 86400); }},
+  const auto inherit = [&](const char* name, const std::string& text) {
+    if (last_value_of(spec.settings, name) == nullptr && text != find_setting(name)->default_text)
+      apply_setting({name, text, own.file.native()}, spec);
   };
-  return all;
-}
-
-Duration script_timeout(const ScriptHeader& header) {
-  for (const ScriptSetting& one : header.settings)
-    if (one.key == "Timeout") return std::chrono::seconds(HeaderSetting{one}.number(1, 86400));
-  return std::chrono::seconds(kDefaultScriptTimeoutSeconds);
+  if (!is_reproducer(spec.file)) inherit("Nodes", std::to_string(std::min(own.nodes, spec.nodes)));
+  inherit("Volumes", std::to_string(own.volumes));
+  inherit("Stack", own.stack);
+  inherit("Fs", own.file_system);
 }
 
 /// Returns the stack of a script. A script that names only a file system gets the first stack that can mount
@@ -206,10 +110,11 @@ void run_script(Lab& lab) {
                    ++steps;
                    lab.step(step);
                  }});
-  lab.wait_until(script.filename().native() + " to end", script_timeout(header), [&] {
-    const bool ended = run.poll();
-    return PredicateResult{ended, lab.record().step()};
-  });
+  lab.wait_until(script.filename().native() + " to end",
+                 lab.spec().time_limit.value_or(kDefaultScriptTimeLimit), [&] {
+                   const bool ended = run.poll();
+                   return PredicateResult{ended, lab.record().step()};
+                 });
   if (const std::optional<Finding> failure = run.failure(nodes_dead_since(lab, begin)))
     lab.record().fail(FailureClass::expectation, *failure);
   for (const Finding& warning : run.warnings()) lab.record().warn(warning);
@@ -246,15 +151,11 @@ CaseSpec script_spec(const fs::path& script, std::string_view text) {
   CaseSpec spec;
   spec.file = script.native();
   spec.line = 1;
-  spec.real_time = true;  // the script uses the host's clock
+  spec.real_time = true;  // unless the script has the setting Clock
   spec.guards = "the steps of " + script.filename().native() + " succeed";
-  for (const ScriptSetting& one : read_header(script, parse_script(text)).settings) {
-    const RequirementKey* required = find_requirement_key(one.key);
-    if (required == nullptr)
-      setting_parsers().at(lower_case(one.key))(spec, HeaderSetting{one});
-    else if (const std::string error = required->parse(one.value, spec.requirements); !error.empty())
-      fail(ErrorKind::input, "{}: {}: {}", one.file_and_line, one.key, error);
-  }
+  for (const SettingValue& value : read_header(script, parse_script(text)).settings)
+    apply_setting(value, spec);
+  inherit_from_own_topology(spec);
   apply_storage_defaults(spec);
   if (!spec.stack.empty() || spec.file_system != kDefaultFileSystem) {
     try {
@@ -266,9 +167,13 @@ CaseSpec script_spec(const fs::path& script, std::string_view text) {
   if (!spec.storage.empty())
     if (const std::string error = case_storage_error(spec, spec.storage, spec.format); !error.empty())
       fail(ErrorKind::input, "{}: Storage: {}", script.native(), error);
-  if (!has_pacemaker(spec.ready)) return spec;
-  apply_stack_defaults(spec);
-  if (find_topology(spec.topology).image != "stack")
+  if (has_pacemaker(spec.ready)) apply_stack_defaults(spec);
+  if (const SettingValue* mode = last_value_of(spec.settings, "Mode");
+      mode != nullptr && lower_case(mode->text) != name_of(spec.heartbeat_mode))
+    reject_setting(
+        *mode, fmt::format("the stack {} does not have this mode: remove the line, or choose another stack",
+                           effective_stack(spec)));
+  if (has_pacemaker(spec.ready) && find_topology(spec.topology).image != "stack")
     fail(ErrorKind::input, "{}: Ready: {}: topology {} has no Pacemaker in its image: use stack-three-node",
          script.native(), name_of(spec.ready), spec.topology);
   return spec;

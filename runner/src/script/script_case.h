@@ -17,8 +17,7 @@ namespace o2lab {
 ///   # Guards: a file keeps its name when its node dies after fsync
 ///   # Nodes: 2
 ///
-/// The other keys are Volumes, Format, Topology, Kernel, Kernels, Ready, Mode, Stack, Fs, Selection and
-/// Timeout, and those of requirement_keys().
+/// caseapi/settings_table.cc has all keys.
 ///
 /// The script runs on the host; lab/steps.bash defines the commands that it can use.
 CaseSpec script_spec(const fs::path& script, std::string_view text);

@@ -57,7 +57,7 @@ TEST(ScriptCase, HeaderErrorsNameTheLine) {
               HasSubstr("steps.sh:1: Nodes: \"many\": use a number from 1 to 16"));
   EXPECT_THAT(refused("#!/bin/sh\n# Node: 3\n"), HasSubstr("steps.sh:2: Node: write Nodes"));
   EXPECT_THAT(refused("# Ready: up\n"),
-              HasSubstr("use booted, o2cb, heartbeat, mounted, pacemaker or managed"));
+              HasSubstr("use booted, configured, o2cb, heartbeat, mounted, pacemaker or managed"));
   EXPECT_THAT(refused("# Ready: managed\n# Topology: two-node\n"), HasSubstr("has no Pacemaker"));
   for (const char* wrong : {"stock", "node1", "node1=", "node=stock", "node0=stock", "node1x=stock"})
     EXPECT_THAT(refused(std::string("# Kernels: ") + wrong + "\n"), HasSubstr("write node2=KERNEL")) << wrong;
@@ -87,8 +87,8 @@ TEST(ScriptCase, AdviceForAnIgnoredSettingIsAValidSetting) {
            {"set -eu\n# Topology: kernel-defaults", "# Topology: kernel-defaults"},
            {"set -eu\n# Fs: gfs2  # needs dlm", "# Fs: gfs2"},
            {"set -eu\n# Nodes: 2 (node3 is not needed)", "# Nodes: 2"},
-           {"set -eu\n# Timeout: 1800 seconds", "# Timeout: 1800"},
-           {"set -eu\n# Timeout: 60s", "# Timeout: 60"},
+           {"set -eu\n# Timeout: 1800 seconds", "# Timeout: 1800 seconds"},
+           {"set -eu\n# Timeout: 60s", "# Timeout: 60s"},
            {"set -eu\n# Kernel: debian", "# Kernel: debian"},
            {"set -eu\n# Kernel: debian-7.3", "# Kernel: debian-7.3"},
            {"# Topolgy: kernel-defaults", "# Topology: kernel-defaults"},
@@ -103,8 +103,8 @@ TEST(ScriptCase, PastedTextStaysAComment) {
   for (const std::string line :
        {"# CPU: 1 PID: 42 Comm: sh", "# Stack: ffff888100a3c000 0000000000000246",
         "# Stack: ffff888100a3c000", "# Stack:", "# Stack: dlm_lock+0x1/0x2", "# FS: OCFS2 on iSCSI",
-        "# FS:  00007f3a(0000) GS:ffff8881(0000)", "# Code: 48", "# Inodes: 12", "# Node 1", "# Kernel panic",
-        "# Filesystem: ocfs2", "# Notes: see below"})
+        "# FS:  00007f3a(0000) GS:ffff8881(0000)", "# Code: 48", "# Mode: 0644", "# Clock: 2400 MHz",
+        "# Inodes: 12", "# Node 1", "# Kernel panic", "# Filesystem: ocfs2", "# Notes: see below"})
     for (const std::string& text : {line + "\ntrue\n", "true\n" + line + "\n"}) {
       const ScriptHeader header = read_header("a.sh", parse_script(text));
       EXPECT_TRUE(header.settings.empty() && header.warnings.empty()) << text;
@@ -126,6 +126,48 @@ TEST(ScriptCase, FileSystemAloneChoosesItsStack) {
   EXPECT_THAT(select_case_variants({{"dlm"}, {}}, {name}, false), testing::ElementsAre(name));
   EXPECT_THAT(select_case_variants({{}, {"gfs2"}}, {name}, false), testing::ElementsAre(name));
   EXPECT_THAT(refused("# Stack: o2cb\n# Fs: gfs2\n"), HasSubstr("gfs2 does not run on the stack o2cb"));
+}
+
+TEST(ScriptCase, EverySettingTakesRemarksAndUnits) {
+  const CaseSpec spec = script_spec(
+      "a.sh",
+      "# Nodes: 2  # enough\n# Timeout: 5m (slow)\n# Fs: gfs2 # too\n# Memory: 1.5G\n# Guards: a (b) # c\n");
+  EXPECT_EQ(spec.nodes, 2);
+  EXPECT_EQ(spec.time_limit, 300s);
+  EXPECT_EQ(spec.file_system, "gfs2");
+  EXPECT_EQ(spec.requirements.memory, 1536ULL << 20);
+  EXPECT_EQ(spec.guards, "a (b) # c");
+}
+
+TEST(ScriptCase, ContradictionsAreReported) {
+  EXPECT_THAT(refused("# Stack: dlm\n# Mode: user\n"), HasSubstr("steps.sh:2: Mode: the stack dlm does not"));
+  EXPECT_THAT(refused("# Clock: atuo\n"), HasSubstr("use auto or real"));
+  EXPECT_EQ(read_header("a.sh", parse_script("# Nodes: 2\n# Nodes: 4\n")).warnings.size(), 1U);
+}
+
+TEST(ScriptCase, DefaultTopologyFollowsFromTheHeader) {
+  for (const auto& [header, topology] :
+       std::map<std::string, std::string>{{"# Nodes: 2\n", "two-node"},
+                                          {"# Nodes: 8\n# Clock: auto\n", "sixteen-node"},
+                                          {"# Clock: auto\n", "kernel-defaults"},
+                                          {"# Clock: auto\n# Stack: dlm\n", "stack-kernel-defaults"},
+                                          {"# Clock: auto\n# Topology: short\n", "three-node"},
+                                          {"# Clock: auto\n# Topology: two-node\n", "two-node"}})
+    EXPECT_EQ(effective_topology_name(script_spec("a.sh", header), kAutoTopology), topology) << header;
+}
+
+TEST(ScriptCase, NoKeyOfItsOwnTopologyIsIgnored) {
+  const TemporaryDir dir(testing::TempDir());
+  write_file(
+      dir.path() / "mine (1).toml",
+      "[cluster]\nnodes = 2\nstack = 'dlm'\nfence_method = 'panic'\n[disk]\nvolumes = 2\nformat = '-b 1024'\n");
+  const CaseSpec spec = script_spec(dir.path() / "a.sh", "# Topology: mine (1).toml\n# Format: -C 8192\n");
+  const Topology topology = topology_of_case(spec, kAutoTopology);
+  EXPECT_EQ(spec.nodes, 2);
+  EXPECT_EQ(spec.volumes, 2);
+  EXPECT_EQ(topology.stack, "dlm");
+  EXPECT_EQ(topology.fence_method, FenceMethod::panic);
+  EXPECT_EQ(topology.format, "-b 1024 -C 8192");
 }
 
 TEST(ScriptCase, AllShippedScriptsLoad) {

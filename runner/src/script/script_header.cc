@@ -2,185 +2,179 @@
 #include "script/script_header.h"
 
 #include <algorithm>
-#include <cctype>
-#include <map>
 #include <optional>
-#include <sstream>
 
 #include "base/error.h"
 #include "base/nearest_name.h"
-#include "base/paths.h"
 #include "base/pattern.h"
 #include "base/strings.h"
-#include "caseapi/case_spec.h"
-#include "caseapi/topology_file.h"
-#include "cluster/topology.h"
+#include "caseapi/settings.h"
+#include "reproducer/reproducer_file.h"
 #include "script/script_failure.h"
-#include "script/script_requirements.h"
-#include "stack/stack.h"
-#include "storage/storage.h"
 
 namespace o2lab {
 
 namespace {
 
-/// A comment line of a script that looks like a `# Key: value` setting.
+/// A comment that looks like a setting.
 struct SettingLine {
-  std::string written_key, separator, value;
-  std::string key;     ///< the known setting key that the written key equals or resembles
-  bool exact = false;  ///< the line has the form `# Key: value`, ignoring case
+  const Setting* row = nullptr;
+  std::string mark, key, separator;  ///< as written: "# ", "nodes", ": "
+  SettingValue value;
+
+  bool has_colon() const { return trimmed(separator) == ":"; }
+  bool is_singular() const { return lower_case(key) + "s" == lower_case(value.name); }
+  std::string first_word() const {
+    return lower_case(value.text.substr(0, value.text.find_first_of(" \t,;")));
+  }
+  bool is_one_word() const { return first_word().size() == value.text.size(); }
+  bool accepts(const std::string& text) const {
+    return setting_error({value.name, text, "", value.directory}).empty();
+  }
+  bool is_well_formed() const {
+    if (trimmed(mark) != "#" || !has_colon()) return false;
+    // An indented line is part of a pasted block.
+    return row->spelling == Setting::Spelling::exact ? key == value.name && mark.size() <= 2
+                                                     : lower_case(key) == lower_case(value.name);
+  }
 };
-
-/// Returns the setting keys, each with its default value, or an empty string if the default is not fixed.
-const std::map<std::string, std::string>& setting_defaults() {
-  static const std::map<std::string, std::string> all{{"Guards", ""},       {"Nodes", "3"},
-                                                      {"Volumes", "1"},     {"Format", ""},
-                                                      {"Topology", ""},     {"Kernel", ""},
-                                                      {"Kernels", ""},      {"Mode", "disk"},
-                                                      {"Ready", "mounted"}, {"Stack", "o2cb"},
-                                                      {"Fs", "ocfs2"},      {"Selection", ""},
-                                                      {"Timeout", "900"},   {"Storage", kPlainStorage}};
-  return all;
-}
-
-/// Returns the known setting key that equals `written` or that `written` is a misspelling of. Returns an
-/// empty string if there is none.
-std::string find_similar_setting_key(std::string written) {
-  std::erase_if(written, [](char c) { return c == ' ' || c == '-' || c == '_'; });
-  written = lower_case(written);
-  if (written == "fstype" || written == "fss" || !nearest_name(written, {"filesystem"}).empty()) return "Fs";
-  if (written == "clusterstack") return "Stack";
-  std::vector<std::string> keys;
-  // Requiring the same first letter keeps words such as "Inodes" and "Code" from counting as misspellings.
-  for (const auto& [key, default_value] : setting_defaults())
-    if (lower_case(key).front() == written.front()) keys.push_back(key);
-  return nearest_name(written, keys);
-}
-
-std::string with_plain_spaces(std::string comment) {
-  constexpr std::string_view kNoBreakSpace = "\xC2\xA0";
-  for (size_t at = 0; (at = comment.find(kNoBreakSpace, at)) != std::string::npos;)
-    comment.replace(at, kNoBreakSpace.size(), " ");
-  return comment;
-}
-
-std::optional<SettingLine> parse_setting(const std::string& comment) {
-  static const Pattern with_sign(R"(^(#[#\s]*)([A-Za-z]+(?:[-_ ][A-Za-z]+)?)(\s*[:=]\s*))");
-  static const Pattern without_sign(R"(^(#[#\s]*)([A-Za-z]+)(\s+)(?=\S+$))");
-  constexpr size_t kLongestKey = 80;
-  const std::string start = comment.substr(0, kLongestKey);
-  std::optional<Pattern::Match> match = with_sign.find_first(start);
-  if (!match) match = without_sign.find_first(start);
-  if (!match) return {};
-  SettingLine out{match->groups[2], match->groups[3], trimmed(comment.substr(match->groups[0].size())),
-                  find_similar_setting_key(match->groups[2])};
-  if (out.key.empty()) return {};
-  out.exact = trimmed(match->groups[1]) == "#" && trimmed(out.separator) == ":" &&
-              lower_case(out.written_key) == lower_case(out.key);
-  return out;
-}
-
-/// Returns true if `value` is so characteristic of the setting `key` that the line is unlikely to be an
-/// ordinary comment.
-bool is_typical_value_for_setting(const std::string& key, const std::string& value) {
-  static const Pattern number(R"([0-9]{1,5})"),
-      kernel(R"((patched|stock|lab|debug|kasan|gcov|debian(-[0-9]\S*)?)(@\S+)?)");
-  if (value.empty() || value.size() > 200) return false;
-  const std::string word = lower_case(value);
-  if (key == "Nodes" || key == "Volumes" || key == "Timeout") return number.match_whole(word).has_value();
-  if (key == "Stack") return word == "any" || stack_error(word, "ocfs2").empty();
-  if (key == "Fs") return stack_error("dlm", word).empty();
-  if (key == "Storage") return storage_name_error(word).empty();
-  if (key == "Ready") return ready_named(word).has_value();
-  if (key == "Mode") return word == "disk" || word == "user";
-  if (key == "Selection") return word == "lab-test" || word == "nightly";
-  if (key == "Kernel") return kernel.match_whole(word).has_value();
-  if (key == "Kernels")
-    return word.starts_with("node") && word.find('=') <= std::string_view("node16").size();
-  if (key == "Topology")
-    return (word.find(' ') == std::string::npos && (word.ends_with("-node") || word.ends_with(".toml"))) ||
-           std::ranges::count(topology_names(repository_root() / "lab"), word) > 0;
-  return key == "Format" && word.size() > 1 && word[0] == '-' && word[1] != ' ';
-}
-
-/// Returns the value of a setting line without a trailing remark (in parentheses or after `#`). For the
-/// setting Timeout, the unit is removed as well.
-std::string value_without_remark_or_unit(const SettingLine& line) {
-  static const Pattern remark(R"(\s[#(])"), seconds(R"(([0-9]+) ?(s|secs?|seconds))");
-  std::string value = line.value.substr(0, 256);
-  if (const auto match = remark.find_first(value))
-    value = trimmed(value.substr(0, value.find(match->groups[0])));
-  const auto match = seconds.match_whole(value);
-  return match && line.key == "Timeout" ? match->groups[1] : value;
-}
 
 enum class Meaning { comment, ambiguous, setting };
 
-/// Classifies a "Stack:" or "Fs:" line. Pasted bug reports contain similar lines, such as "Stack: ffff8881…",
-/// "FS: OCFS2 on iSCSI" and "Stack: corosync" (crm_mon).
-Meaning classify_stack_or_fs_line(const SettingLine& line) {
-  if (line.written_key == "Fs") return Meaning::setting;
-  std::string list = lower_case(line.value);
-  std::ranges::replace(list, ',', ' ');
-  std::istringstream in(list);
-  std::vector<std::string> words;
-  for (std::string word; in >> word && word.front() != '#';) words.push_back(word);
-  if (words.empty() || words.front() == "corosync")
-    return words.empty() ? Meaning::comment : Meaning::ambiguous;
-  const auto typical = [&](const std::string& word) { return is_typical_value_for_setting(line.key, word); };
-  if (std::ranges::all_of(words, typical)) return Meaning::setting;
-  const std::string& first = words.front();
-  if (words.size() > 1)
-    return typical(first) && first != setting_defaults().at(line.key) ? Meaning::ambiguous : Meaning::comment;
-  static const Pattern name(R"([a-z][-a-z0-9]{1,11})"), hex(R"([0-9a-f]{4,})");
-  if (first.size() > 12 || !name.match_whole(first) || hex.match_whole(first)) return Meaning::comment;
+bool value_matches(const char* expression, const std::string& text) {
+  return expression != nullptr && Pattern(expression).match_whole(text.substr(0, 200)).has_value();
+}
+
+/// Returns the setting that `key` spells or misspells, or null.
+const Setting* find_similar_setting(const std::string& key) {
+  std::string word = lower_case(key);
+  std::erase_if(word, [](char c) { return c == ' ' || c == '-' || c == '_'; });
+  if (word == "fstype" || word == "fss" || !nearest_name(word, {"filesystem"}).empty()) word = "fs";
+  if (word == "clusterstack") word = "stack";
   std::vector<std::string> names;
-  for (const StackRow& row : stacks()) names.emplace_back(row.name);
-  const bool is_misspelt = line.key == "Stack" && !nearest_name(first, names).empty();
-  return is_misspelt ? Meaning::setting : Meaning::ambiguous;
+  for (const Setting& row : all_settings()) {
+    // Requiring the same first letter keeps words such as "Inodes" and "Code" from counting as misspellings.
+    if (row.name == nullptr || lower_case(row.name).front() != word.front()) continue;
+    // Capitals are pasted text, as in "CPU: 1" of an oops and "MEMORY: 16 GB" of crash(8).
+    const bool is_in_capitals = std::ranges::none_of(key, [](char c) { return c >= 'a' && c <= 'z'; });
+    if (row.spelling != Setting::Spelling::exact)
+      names.emplace_back(row.name);
+    else if (!is_in_capitals && (word == lower_case(row.name) || word + "s" == lower_case(row.name)))
+      return &row;
+  }
+  return find_setting(nearest_name(word, names));
 }
 
-/// Classifies a "Storage:" line. Pasted bug reports contain similar lines, such as "Storage: iSCSI, 2 TB".
-Meaning classify_storage_line(const SettingLine& line) {
-  const std::vector<std::string> words = split_words(lower_case(line.value));
-  if (words.empty()) return Meaning::comment;
-  const bool is_name = is_typical_value_for_setting(line.key, trimmed(words.front(), ",;"));
-  if (words.size() > 1) return is_name ? Meaning::ambiguous : Meaning::comment;
-  const bool is_misspelt = words.front().size() > 3 && !nearest_name(words.front(), storage_names()).empty();
-  return is_name || is_misspelt ? Meaning::setting : Meaning::ambiguous;
+/// Removes a remark after `#` or in parentheses. Quoted text has no remarks, and parentheses may also belong
+/// to a path or to the output of mount(8).
+std::string value_without_remark(const std::string& text) {
+  static const Pattern part_of_value(R"(^\((r[wo][,)]|[^)]*\)(/|\.\w)))");
+  bool is_quoted = false;
+  for (size_t i = 0; i < text.size(); ++i) {
+    if (text[i] == '"') is_quoted = !is_quoted;
+    if (is_quoted || (i > 0 && text[i - 1] != ' ' && text[i - 1] != '\t')) continue;
+    if (text[i] == '#' || (text[i] == '(' && !part_of_value.find_first(text.substr(i, 200))))
+      return trimmed(text.substr(0, i));
+  }
+  return text;
 }
 
-/// Decides whether a misplaced or misspelt line is a setting or an ordinary comment, when its value is not
-/// characteristic of the setting.
-Meaning classify_line_with_untypical_value(const SettingLine& line, const std::string& value) {
-  if (trimmed(line.separator) != ":" || value.empty() ||
-      lower_case(line.written_key) + "s" == lower_case(line.key))
-    return Meaning::comment;
-  const std::string first = lower_case(value.substr(0, value.find_first_of(" \t,;")));
-  if (is_typical_value_for_setting(line.key, first))
-    return first == setting_defaults().at(line.key) ? Meaning::comment : Meaning::ambiguous;
-  const bool has_its_key = line.key == "Topology" || (line.written_key == line.key && line.key != "Stack");
-  return has_its_key && first.size() == value.size() ? Meaning::ambiguous : Meaning::comment;
+std::optional<SettingLine> parse_setting_line(std::string comment) {
+  static const Pattern with_sign(R"(^(#[#\s]*)([A-Za-z]+(?:[-_ ][A-Za-z]+)?)(\s*[:=]\s*))");
+  static const Pattern without_sign(R"(^(#[#\s]*)([A-Za-z]+)(\s+)(?=\S+$))");
+  constexpr std::string_view kNoBreakSpace = "\xC2\xA0";
+  for (size_t at = 0; (at = comment.find(kNoBreakSpace, at)) != std::string::npos;)
+    comment.replace(at, kNoBreakSpace.size(), " ");
+  constexpr size_t kLongestKey = 80;
+  std::optional<Pattern::Match> match = with_sign.find_first(comment.substr(0, kLongestKey));
+  if (!match) match = without_sign.find_first(comment.substr(0, kLongestKey));
+  const Setting* row = match ? find_similar_setting(match->groups[2]) : nullptr;
+  if (row == nullptr) return {};
+  const std::string rest = trimmed(comment.substr(match->groups[0].size()));
+  return SettingLine{
+      row,
+      match->groups[1],
+      match->groups[2],
+      match->groups[3],
+      {row->name, row->spelling == Setting::Spelling::free_text ? rest : value_without_remark(rest)}};
 }
 
-Meaning classify_as_setting_or_comment(const SettingLine& line, bool in_header) {
-  const std::string written = lower_case(line.written_key), key = lower_case(line.key);
-  if (line.exact && (line.key == "Stack" || line.key == "Fs") && in_header)
-    return classify_stack_or_fs_line(line);
-  if (line.exact && line.key == "Storage" && in_header) return classify_storage_line(line);
-  if (line.exact && in_header) return Meaning::setting;
-  if (line.key == "Guards")
-    return in_header && trimmed(line.separator) == ":" && written.size() <= key.size() ? Meaning::setting
-                                                                                       : Meaning::comment;
-  if (const std::string value = value_without_remark_or_unit(line);
-      !is_typical_value_for_setting(line.key, value))
-    return classify_line_with_untypical_value(line, value);
-  // Lines such as "# Node 1" and "# Volume: 0" are not settings, but headings for the commands below them.
+/// True for a line such as "Packages: none".
+bool asks_for_nothing(const SettingLine& line) {
+  static const Pattern nothing(R"(((-|n/a|no|none|defaults?)([ .].*)?)?)");
+  return line.row->spelling == Setting::Spelling::exact &&
+         nothing.match_whole(lower_case(line.value.text.substr(0, 200))).has_value();
+}
+
+/// True if the value of a list is a sentence or a command.
+bool is_prose_instead_of_list(const SettingLine& line) {
+  static const Pattern prose(
+      R"(the|is|are|was|were|on|of|and|with|by|to|in|not|for|from|must|should|only|see|[-/].*|.*\(.*)");
+  const std::string& text = line.value.text;
+  if (line.row->toml_type != TomlType::list || !contains(text, " ") || contains(text, "\"") ||
+      text.starts_with("-o "))
+    return false;
+  // No sentence is a valid list of mount options, whereas most words could be names of packages.
+  if (line.value.name == "Mount" && line.accepts(text)) return false;
+  return std::ranges::any_of(split_words(text), [](const std::string& word) {
+    return prose.match_whole(word.substr(0, 200)).has_value();
+  });
+}
+
+Meaning meaning_of_invalid_choice(const SettingLine& line) {
+  const std::vector<std::string>& choices = line.row->choices;
+  const std::string word = line.first_word();
+  if (!line.is_one_word())
+    return line.accepts(word) && word != line.row->default_text ? Meaning::ambiguous : Meaning::comment;
+  if (!value_matches("(?![0-9a-f]{4,}$)[a-z][-a-z0-9]{1,11}", word)) return Meaning::comment;
+  const std::string nearest = nearest_name(word, choices);
+  const bool is_misspelt =
+      !nearest.empty() && (word.size() > 3 || std::ranges::is_permutation(word, nearest));
+  return is_misspelt && line.value.name != "Fs" ? Meaning::setting : Meaning::ambiguous;
+}
+
+/// A mistake counts as a setting, which is then refused. As a comment, it would let the case pass without
+/// what it asked for.
+Meaning meaning_of_well_formed_line(const SettingLine& line) {
+  const std::string& text = line.value.text;
+  // An oops and many reports have a line "FS:".
+  const bool may_be_pasted_fs = line.value.name == "Fs" && line.key != "Fs";
+  if (!may_be_pasted_fs && value_matches(line.row->mistake, text)) return Meaning::setting;
+  if (is_prose_instead_of_list(line)) return Meaning::ambiguous;
+  if (line.accepts(text)) return Meaning::setting;
+  if (!line.row->choices.empty()) return meaning_of_invalid_choice(line);
+  const std::string list = text.starts_with("-o ") ? text.substr(3) : text;
+  return line.accepts(list.substr(0, list.find_first_of(" \t,"))) ? Meaning::setting : Meaning::ambiguous;
+}
+
+bool is_typical_value(const SettingLine& line, const std::string& text) {
+  return line.row->typical != nullptr ? value_matches(line.row->typical, lower_case(text))
+                                      : line.accepts(text);
+}
+
+/// Classifies a line that is misspelt, or is below the first command.
+Meaning meaning_of_stray_line(const SettingLine& line, bool in_header) {
+  const std::string &name = line.value.name, &text = line.value.text;
+  if (line.row->spelling == Setting::Spelling::exact)
+    return line.has_colon() && line.accepts(text) && !is_prose_instead_of_list(line) ? Meaning::ambiguous
+                                                                                     : Meaning::comment;
+  if (line.row->only_reproducers) return line.has_colon() ? Meaning::ambiguous : Meaning::comment;
+  if (line.row->spelling == Setting::Spelling::free_text)
+    return in_header && line.has_colon() && line.key.size() <= name.size() ? Meaning::setting
+                                                                           : Meaning::comment;
+  if (!is_typical_value(line, text)) {
+    if (!line.has_colon() || text.empty() || line.is_singular()) return Meaning::comment;
+    if (is_typical_value(line, line.first_word()))
+      return line.first_word() == line.row->default_text ? Meaning::comment : Meaning::ambiguous;
+    const bool has_its_key = name == "Topology" || (line.key == name && name != "Stack" && name != "Mode");
+    return has_its_key && line.is_one_word() ? Meaning::ambiguous : Meaning::comment;
+  }
+  // Lines such as "# Node 1" and "# Volume: 0" are headings for the commands below them.
   const bool has_sign = !trimmed(line.separator).empty();
-  if ((!has_sign && written != key) || (!in_header && written + "s" == key)) return Meaning::comment;
+  if ((!has_sign && lower_case(line.key) != lower_case(name)) || (!in_header && line.is_singular()))
+    return Meaning::comment;
   // "#timeout=30" and "# timeout 30" may be commands that are commented out.
-  const bool is_capitalized = line.written_key == line.key;
-  if ((!has_sign || line.separator == "=") && !is_capitalized)
+  if ((!has_sign || line.separator == "=") && line.key != name)
     return in_header ? Meaning::ambiguous : Meaning::comment;
   return Meaning::setting;
 }
@@ -191,38 +185,44 @@ ScriptHeader read_header(const fs::path& script, const ScriptSyntax& syntax) {
   ScriptHeader out;
   const bool is_c = script.extension() == ".c";
   const char *mark = is_c ? "//" : "#", *start = is_c ? "line of code" : "command";
-  std::map<std::string, std::string> in_effect = setting_defaults();
   for (const auto& [number, comment] : syntax.comments) {
+    std::optional<SettingLine> line = parse_setting_line(comment);
+    if (!line || asks_for_nothing(*line) || (line->row->only_reproducers && !is_reproducer(script))) continue;
+    SettingValue& value = line->value;
+    value.directory = script.parent_path();
+    const SettingValue* earlier = last_value_of(out.settings, value.name);
+    const std::string in_effect = lower_case(earlier != nullptr ? earlier->text : line->row->default_text);
     const bool in_header = syntax.first_command_line == 0 || number < syntax.first_command_line;
+    // The description is accepted anywhere, because it does not affect the run.
+    const bool is_description = value.name == "Guards";
+    const bool is_in_place = line->is_well_formed() && (in_header || (is_description && earlier == nullptr));
+    const Meaning meaning =
+        is_in_place ? meaning_of_well_formed_line(*line) : meaning_of_stray_line(*line, in_header);
+    if (meaning == Meaning::comment) continue;
     const std::string place = fmt::format("{}:{}", script.native(), number);
-    if (const auto required = parse_requirement_line(with_plain_spaces(comment), in_header)) {
-      if (required->warning.empty())
-        out.settings.push_back({required->key, required->value, place});
-      else
-        out.warnings.push_back(finding_at_line(script, number, required->warning));
-      continue;
-    }
-    const std::optional<SettingLine> line = parse_setting(with_plain_spaces(comment));
-    if (!line) continue;
-    const Meaning meaning = classify_as_setting_or_comment(*line, in_header);
-    // The setting "Guards" is accepted anywhere in the script, because it only describes the case and does
-    // not affect the run.
-    const bool is_late_description = line->exact && line->key == "Guards" && in_effect["Guards"].empty();
-    if ((meaning == Meaning::setting && line->exact && in_header) || is_late_description) {
-      out.settings.push_back({line->key, line->value, place});
-      in_effect[line->key] = lower_case(line->value);
-    } else if (meaning == Meaning::ambiguous) {
-      out.warnings.push_back(finding_at_line(
-          script, number,
-          fmt::format(
-              "this line is only a comment: a setting is `{} {}: VALUE` with a valid value, above the first {}",
-              mark, line->key, start)));
-    } else if (meaning == Meaning::setting && lower_case(line->written_key) + "s" == lower_case(line->key)) {
-      fail(ErrorKind::input, "{}: {}: write {}", place, line->written_key, line->key);
-    } else if (meaning == Meaning::setting &&
-               lower_case(value_without_remark_or_unit(*line)) != in_effect[line->key]) {
+    if (meaning == Meaning::ambiguous) {
+      std::string cause = is_in_place ? setting_error(value) : "";
+      if (cause.empty())
+        cause =
+            fmt::format("a setting is `{} {}: VALUE` with a valid value, not indented, above the first {}",
+                        mark, value.name, start);
+      out.warnings.push_back(finding_at_line(script, number, "this line is only a comment: " + cause));
+    } else if (is_in_place) {
+      if (earlier != nullptr && !line->row->accumulates && !is_description &&
+          lower_case(value.text) != in_effect)
+        out.warnings.push_back(finding_at_line(
+            script, number,
+            fmt::format("this line replaces `{}: {}`: remove one of them", value.name, earlier->text)));
+      value.place = fmt::format("{}: {}", place, value.name);
+      value.is_in_header = true;
+      out.settings.push_back(value);
+    } else if (line->is_singular()) {
+      fail(ErrorKind::input, "{}: {}: write {}", place, line->key, value.name);
+    } else if (lower_case(value.text) != in_effect &&
+               (value.name != "Timeout" ||
+                trimmed(value.text, " seconds") != trimmed(in_effect, " seconds"))) {
       fail(ErrorKind::input, "{}: this setting would be ignored: write `{} {}: {}` above the first {}", place,
-           mark, line->key, value_without_remark_or_unit(*line), start);
+           mark, value.name, value.text, start);
     }
   }
   return out;

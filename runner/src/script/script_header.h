@@ -7,19 +7,13 @@
 
 #include "base/fd.h"
 #include "bash/script_syntax.h"
-#include "judge/result.h"
+#include "caseapi/case_spec.h"
 
 namespace o2lab {
 
-struct ScriptSetting {
-  std::string key;  ///< the key of the setting in its documented spelling, such as "Nodes"
-  std::string value;
-  std::string file_and_line;  ///< location in the script, as "FILE:LINE"
-};
-
 struct ScriptHeader {
   /// the settings of the script, with values that are not validated yet
-  std::vector<ScriptSetting> settings;
+  std::vector<SettingValue> settings;
   std::vector<Finding> warnings;  ///< warnings about comments that the author may have meant as settings
 };
 

@@ -4,6 +4,7 @@
 
 #include "base/refusal_for_test.h"
 #include "caseapi/case_stacks.h"
+#include "caseapi/settings.h"
 #include "caseapi/topology_file.h"
 #include "cluster/requirements_text.h"
 #include "script/script_case.h"
@@ -87,8 +88,8 @@ TEST(ScriptRequirements, DoubtfulLinesAreCommentsWithAWarning) {
 TEST(ScriptRequirements, MistakesNameTheLineAndTheRemedy) {
   for (const auto& [line, remedy] : std::vector<std::pair<const char*, const char*>>{
            {"# Cpus: 17", "a.sh:1: Cpus: \"17\": use a number from 1 to 16"},
-           {"# Memory: 512", "a.sh:1: Memory: \"512\": use a size from 64M to 64G"},
-           {"# Memory: 32M", "from 64M"},
+           {"# Memory: 512", "a.sh:1: Memory: \"512\": use a size from 64 MiB to 64 GiB"},
+           {"# Memory: 32M", "from 64 MiB"},
            {"# Memory: 2G per node", "use a size"},
            {"# Cmdline: preempt=full quiet", "\"quiet\": the lab decides"},
            {"# Packages: lvm2 LVM", "\"LVM\": use names of Debian packages"},

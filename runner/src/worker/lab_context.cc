@@ -58,12 +58,12 @@ LabContext::LabContext(const RunOptions& options, const StopFd& stop, const Make
   result_.id = options.run_id.empty() ? new_run_id() : options.run_id;
   result_.command = options.command;
   result_.seed = options.seed;
-  result_.topology = options.topology.empty() ? kTopologyPerCase : options.topology;
-  if (!options.topology.empty()) result_.topology_values = find_topology(options.topology);
+  result_.topology = stored_topology_name(options.topology);
+  if (!options.topology.empty()) result_.topology_values = find_topology(result_.topology);
   // Find all errors in the input before anything is started or written.
   const KernelBuild& build = kernel(options.flavour);
   const bool has_default = options.topology.empty() || image_is_built(options.repository, "default");
-  const ImageBuild& first_image = image(has_default ? "default" : find_topology(options.topology).image);
+  const ImageBuild& first_image = image(has_default ? "default" : find_topology(result_.topology).image);
   const ResolvedAccel accel = options.probed_accel ? *options.probed_accel : resolve(options.accel);
   accel_ = accel.accel;
   if (!accel.notice.empty() && options.lab_number_in_run <= 1)

@@ -314,6 +314,9 @@ void Worker::write_case_bundle(const RegisteredCase& test_case, const fs::path& 
         {"failure", nlohmann::ordered_json(nlohmann::json(signature_of(result)))}};
     if (spec.requirements != Requirements())
       source.rerun_parameters["requirements"] = requirements_as_text(spec.requirements);
+    for (const SettingValue& value : spec.settings)
+      if (!value.is_in_header && find_requirement_key(value.name) == nullptr)
+        source.rerun_parameters["settings"].push_back({{"name", value.name}, {"text", value.text}});
     bundle_.finish(source, result);
   } catch (const std::exception& error) {
     fmt::print(stderr, "o2lab: {}: no bundle: {}\n", test_case.full_name(), error.what());

@@ -110,8 +110,7 @@ problems_of_list() {
 strings_in_function() { sed -n "/$2/,/^}/p" "runner/src/$1" | grep -oE '"[^"]*"' | tr -d '"'; }
 
 list_topology_keys() {
-  sed -n '/topology_toml_sections() {/,/^}/p' runner/src/caseapi/topology_file.cc | tr -d ' \n' | grep -oE '\{"[a-z0-9]+",\{[^}]*' |
-    tr -d '{"' | awk -F, '{ for (i = 2; i <= NF; i++) print $1 "." $i }'
+  grep -oE '"(cluster|node|disk|heartbeat|o2net|dlm)\.[a-z_]+"' runner/src/caseapi/settings_table.cc | tr -d '"'
 }
 
 list_audits() {
@@ -134,7 +133,7 @@ check_list audits.md 'every audit' 15 "$(list_audits)"
 check_list audits.md 'every cause of a death' 10 "$(strings_in_function judge/fence_oracle.cc 'name_of(Cause' | grep '^[a-z]')"
 check_list events.md 'every event' 90 "$(list_events)"
 check_list case-api.md 'every option' 30 "$(sed -nE 's/^(inline )?CaseOption ([A-Za-z]+)\(.*/\2/p' runner/src/caseapi/case_spec.h)"
-check_list script-cases.md 'every setting' 14 "$(strings_in_function script/script_header.cc '& setting_defaults() {' | grep '^[A-Z]')"
+check_list script-cases.md 'every setting' 14 "$(strings_in_function caseapi/settings_table.cc '& all_settings() {' | grep -xE '[A-Z][A-Za-z]+')"
 
 # The examples run on nodes at night. Here they are only extracted, and the extraction is tested with a page that needs no nodes.
 for page in getting-started writing-cases; do

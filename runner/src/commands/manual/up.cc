@@ -21,11 +21,13 @@
 #include "base/valid_text.h"
 #include "caseapi/case_stacks.h"
 #include "caseapi/case_storage.h"
+#include "caseapi/settings.h"
 #include "caseapi/topology_file.h"
 #include "cli/case_requirements.h"
 #include "cli/command.h"
 #include "cli/inputs.h"
 #include "cli/prepare_run.h"
+#include "cli/setting_options.h"
 #include "cluster/node_requirements.h"
 #include "commands/manual/lab_state.h"
 #include "kernel/custom_kernels.h"
@@ -47,11 +49,9 @@ namespace {
 struct UpOptions : ExecOptions {
   RunOptions run = default_run_options();
   std::vector<std::string> stacks, file_systems, storages;  ///< --stack, --fs, --storage
-  Requirements requirements;
+  std::vector<SettingValue> settings;
   std::string ready = "mounted";
   std::string mode = "disk";
-  std::string mkfs_options;  ///< additional mkfs options
-  int nodes = 0;             ///< the value of --nodes; 0 starts all nodes of the topology
 };
 
 /// Returns the description of the cluster to start, built from the options of `o2lab up`.
@@ -62,16 +62,13 @@ CaseSpec case_spec_from_options(const UpOptions& options) {
   spec.manual = true;
   spec.name = options.run.topology;
   spec.topology = options.run.topology;
-  if (options.nodes > topology.nodes)
+  spec.nodes = topology.nodes;
+  spec.volumes = topology.volumes;
+  for (const SettingValue& value : options.settings) apply_setting(value, spec);
+  if (spec.nodes > topology.nodes)
     fail(ErrorKind::input,
          "--nodes {}: topology {} has only {} nodes: choose a larger one from lab/docs/topologies.md",
-         options.nodes, topology.name, topology.nodes);
-  spec.nodes = options.nodes > 0 ? options.nodes : topology.nodes;
-  if (const std::string error = format_error(options.mkfs_options); !error.empty())
-    fail(ErrorKind::input, "--format \"{}\": {}", options.mkfs_options, error);
-  spec.format = options.mkfs_options;
-  spec.requirements = options.requirements;
-  spec.volumes = topology.volumes;
+         spec.nodes, topology.name, topology.nodes);
   spec.fence_method = topology.fence_method;
   spec.ready = ready_named(options.ready).value_or(Ready::mounted);
   // Pacemaker always implies the "user" heartbeat mode, in which user space controls cluster membership.
@@ -319,10 +316,7 @@ int up_command(Args& args) {
                 "Boot the nodes instead of restoring them from a checkpoint");
   add_kernel_option(args, options.run.flavour);
   add_host_options(args, options.run);
-  args.add("--nodes", options.nodes, "Start only this many of the topology's nodes").in_range(1, 16);
-  args.add("--format", options.mkfs_options,
-           "Additional mkfs options: '-b 1024 -C 65536 --fs-features=usrquota'");
-  add_requirement_options(args, options.requirements);
+  add_setting_options(args, options.settings, "--timeout");  // that option limits CMD
   add_exec_options(args, options);
   // The parser would take the first word after -- for the topology, if that is omitted.
   std::vector<std::string>& words = args.arguments();

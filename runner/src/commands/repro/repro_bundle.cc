@@ -16,9 +16,9 @@
 #include "base/valid_text.h"
 #include "caseapi/case_spec.h"
 #include "caseapi/case_stacks.h"
+#include "caseapi/settings.h"
 #include "cli/command.h"
 #include "cli/schedule_file.h"
-#include "cluster/requirements_text.h"
 #include "commands/repro/bundle_strategy.h"
 #include "judge/failure_signature.h"
 #include "report/json.h"
@@ -148,6 +148,11 @@ int repro_bundle(const fs::path& bundle, const RunOptions& options, int max_runs
     if (const std::string name = piece.at("name"); name.starts_with("cases/") && piece.contains("missing"))
       fmt::print(stderr, "o2lab: the bundle lacks {}, which its script uses: {}\n", to_truncated_line(name),
                  to_truncated_line(piece.value("missing", "")));
+  modify_case(bundled.name, [&](CaseSpec& spec) {
+    for (const nlohmann::json& value : manifest.at("repro").value("settings", nlohmann::json::array()))
+      apply_setting({value.value("name", ""), value.value("text", ""), bundle.native()}, spec);
+    if (!spec.stack.empty()) apply_stack_defaults(spec);
+  });
   // The recorded requirements include those from the command line of the run.
   if (const nlohmann::json& repro = manifest.at("repro"); repro.contains("requirements"))
     modify_case(bundled.name, [&](CaseSpec& spec) {

@@ -15,6 +15,7 @@
 #include "cli/case_requirements.h"
 #include "cli/prepare_run.h"
 #include "cli/selection.h"
+#include "cli/setting_options.h"
 #include "cli/suite.h"
 #include "commands/run/known_failures.h"
 #include "commands/run/resume.h"
@@ -58,8 +59,10 @@ int run_cases(const RunArguments& given, const StopFd& stop) {
   std::optional<ExternalSuite> suite;
   if (!given.suite.empty()) suite.emplace(given, stop);
   RunArguments options = suite ? suite->options() : given;
-  for (const RegisteredCase* one : cases_selected_by(options))
-    modify_case(one->full_name(), [&](CaseSpec& spec) { spec.requirements.add(options.requirements); });
+  for (const RegisteredCase* one : cases_selected_by(options)) {
+    apply_setting_options(options.settings, *one);
+    check_script_against_options(one->spec, options.run);
+  }
   if (const std::optional<RemoteHost> host = parse_remote_host(options.run.libvirt_uri))
     return run_remote(*host, options, stop);
   if (!options.against.empty()) return run_against(options, stop);

@@ -3,11 +3,12 @@
 #include <algorithm>
 
 #include "base/installed.h"
-#include "cli/case_requirements.h"
+#include "caseapi/case_stacks.h"
 #include "cli/cases_option.h"
 #include "cli/command.h"
 #include "cli/plan.h"
 #include "cli/schedule_file.h"
+#include "cli/setting_options.h"
 #include "cli/suite.h"
 #include "commands/run/budget.h"
 #include "commands/run/run.h"
@@ -125,11 +126,15 @@ static void select_cases_and_apply_defaults(RunArguments& options, Args& args) {
     options.line = args.command_line();
     apply_nightly_plan(options);
   }
-  const bool has_topology = !options.run.topology.empty() || args.command_line().resumed;
+  const std::string given_topology = options.run.topology;
   normalize_run_options(options.run, args.command_line(), true);
   options.line = args.command_line();
   if (options.line.resumed) options.resume_dir = options.line.resumed->run_dir;
-  if (!has_topology && selects_cases) options.run.topology = default_topology(options, options.run);
+  // The journal of a resumed run has the same name for kAutoTopology and for kernel-defaults.
+  if (given_topology == kAutoTopology) options.run.topology = given_topology;
+  const bool resumes_with_short_timeouts = options.line.resumed && options.run.topology.empty();
+  if (given_topology.empty() && selects_cases && !resumes_with_short_timeouts)
+    options.run.topology = default_topology(options, options.run);
   if ((options.until_fail || options.until_confident > 0) && options.repeat == 1) options.repeat = 1000000;
   // A run with --until-confident or --against only counts failures. Minimizing the fault schedule of each
   // failure (--shrink) would waste time, so it is off by default.
@@ -176,7 +181,7 @@ int run_command(Args& args) {
           "--resume", options.resume_dir,
           "Continue the interrupted run in this directory with its original arguments, seed and shard. Cases that have a verdict do not run again. The only other argument allowed is --budget")
       .shows_type("DIR");
-  add_requirement_options(args, options.requirements);
+  add_setting_options(args, options.settings);
   add_repeat_options(args, options);
   add_budget_option(args, options);
   add_suite_options(args, options);

@@ -130,8 +130,7 @@ std::vector<std::string> args_to_try_case(const TrySetup& setup, const std::vect
   std::vector<std::string> out{"try", one_file ? fs::path(inputs.front()).filename().native() : "PATCH"};
   if (setup.base != kDefaultBase) out.insert(out.end(), {"--kernel", setup.base});
   if (setup.whole) out.emplace_back("--whole");
-  // Always name the topology, because the default topology depends on the host and on the other selected
-  // cases.
+  // Always name the topology, because its default depends on options that this command omits.
   out.insert(
       out.end(),
       {"--topology", setup.run.topology.empty() ? std::string(kShortTimeoutsTopology) : setup.run.topology,
