@@ -26,6 +26,8 @@ expect_audit() { o2lab_run expect_audit "$@"; }
 expect() { o2lab_expect "$@"; }
 refuse() { o2lab_refuse "$@"; }
 wait_until() { o2lab_wait_until "$@"; }
+wait_for_death() { o2lab_run wait_for_death "$@"; }
+[[ $O2LAB_SCRIPT_CLOCK != auto ]] || sleep() { o2lab_run sleep "$@"; }
 
 # o2lab_save_failure_details CHECK ARGUMENT NODES OUTPUT_FILE EXIT_CODE COMMAND…: saves the details of a failed command in
 # o2lab_details. The ERR trap writes these details to the notes file for the runner.
@@ -38,7 +40,7 @@ o2lab_save_failure_details() {
   o2lab_details=("$1" "$2" "$3" "$_head" "$_tail" "$5" "${*:6}")
   # In a background job such as `a && b &`, bash runs no trap when `a` fails, so the failure is recorded here.
   if ((BASHPID != $$ && BASHPID == o2lab_pid)) && [[ ${BASH_SOURCE[3]-} == "$0" && $O2LAB_AND_LINES == *" ${BASH_LINENO[2]} "* ]]; then
-    o2lab_record_exit_status 1 "$o2lab_depth" 0
+    o2lab_record_exit_status $(($5 == 127 ? 127 : 1)) "$o2lab_depth" 0
   fi
 }
 
@@ -95,6 +97,23 @@ o2lab_do_fault() { "$O2LAB" fault --lab "$O2LAB_LAB" "$@"; }
 o2lab_do_heal() { "$O2LAB" heal --lab "$O2LAB_LAB" "$@"; }
 o2lab_do_fuzz_program() { "$O2LAB" fuzz --lab "$O2LAB_LAB" "$@"; }
 
+o2lab_do_sleep() { "$O2LAB" --script-wait sleep "$@" >/dev/null; }
+
+o2lab_do_wait_for_death() {
+  [[ $# == 1 && -n $1 ]] || o2lab_usage 'wait_for_death NODE[,NODE...]' || return
+  "$O2LAB" --script-wait death "$1"
+}
+
+# o2lab_pause MILLISECONDS: sleeps on the clock of the script, and sets o2lab_now to its time in milliseconds.
+o2lab_pause() {
+  if [[ $O2LAB_SCRIPT_CLOCK == auto ]]; then
+    o2lab_now=$("$O2LAB" --script-wait sleep "$1e-3")
+  else
+    (($1 == 0)) || command sleep "$1e-3"
+    o2lab_now=$((${EPOCHREALTIME/[!0-9]/} / 1000))
+  fi
+}
+
 o2lab_do_copy() {
   local _n _target=${*: -1}
   (($# >= 2)) || o2lab_usage 'copy SOURCE... TARGET' || return
@@ -112,11 +131,11 @@ o2lab_parse_seconds() {
 
 o2lab_do_expect_death() {
   local _candidates o2lab_seconds=${3-}
-  (($# >= 3)) && { o2lab_parse_seconds "$3" || [[ $3 == [0-9]*[0-9] ]]; } ||
-    o2lab_usage 'expect_death NODE[,NODE...] CAUSE SECONDS (such as 90, 90s or 2m)' || return
+  (($# == 2)) || o2lab_parse_seconds "${3-}" || [[ ${3-} == [0-9]*[0-9] ]] ||
+    o2lab_usage 'expect_death NODE[,NODE...] CAUSE [SECONDS] (such as 90, 90s or 2m)' || return
   IFS=, builtin read -r -a _candidates <<<"$1"
   [[ $1 != *,* ]] || _candidates+=(--one-of)
-  o2lab_do_fault expect-death "${_candidates[@]}" --cause "$2" --by "${o2lab_seconds}s"
+  o2lab_do_fault expect-death "${_candidates[@]}" --cause "$2" ${3:+--by "${o2lab_seconds}s"}
 }
 
 o2lab_sweep() { "$O2LAB" sweep --lab "$O2LAB_LAB" -- "$@"; }
@@ -280,12 +299,18 @@ o2lab_wait_until() {
     return 2
   fi
   set -- "$o2lab_seconds" "${@:2}"
-  local o2lab_end=$((SECONDS + $1))
+  local o2lab_now o2lab_start o2lab_left o2lab_interval=200
+  o2lab_pause 0 || return
+  o2lab_start=$o2lab_now
   while true; do
     o2lab_capture_output "${@:2}" && return
     o2lab_code=$?
-    ((SECONDS < o2lab_end)) || break
-    sleep 0.2
+    o2lab_pause 0 || return
+    o2lab_left=$((o2lab_start + $1 * 1000 - o2lab_now))
+    ((o2lab_left > 0)) || break
+    # Each attempt keeps the lab's clock from skipping time, so the attempts become rarer.
+    [[ $O2LAB_SCRIPT_CLOCK != auto ]] || o2lab_interval=$((200 + (o2lab_now - o2lab_start) / 8))
+    o2lab_pause $((o2lab_interval < o2lab_left ? o2lab_interval : o2lab_left)) || return
   done
   o2lab_forward_exit_codes "$o2lab_output.codes"
   printf 'waited %s s for: %s; last seen: ' "$1" "${*:2}" >&2
@@ -373,7 +398,8 @@ o2lab_record_exit_status() {
   local _line=${o2lab_lines[$2]-0} _command=${o2lab_commands[$2]-}
   [[ -z ${o2lab_noted["$_line $1 $3 $_command"]-} ]] || return 0
   o2lab_noted["$_line $1 $3 $_command"]=1
-  o2lab_note ended "$_line" "$1" "$BASHPID" "$_command" "$3"
+  o2lab_read_log_offset
+  o2lab_note ended "$_line" "$1" "$BASHPID" "$_command" "$3" "${o2lab_offsets[$2]-0}" "$o2lab_offset"
 }
 
 # The ERR trap: o2lab_err_trap STATUS LINE PIPESTATUS…. Records a failed command in the notes file for the runner. The recorded line
@@ -391,14 +417,15 @@ o2lab_err_trap() {
     _running[2]=${o2lab_recent_offsets[(o2lab_count + 18 - $#) % 16]-0} # the output of a pipeline starts with its first command
   fi
   ((_running[0] == _line)) || _running[1]=''
+  o2lab_read_log_offset
   if ((BASHPID != $$)) && [[ -p /dev/stdout ]]; then
     # This is a command substitution, where bash turns "set -e" off. The runner needs the status of each pipeline stage: 1 from
     # grep only means "no match", but 1 from gzip is an error.
     ((_depth > 1 || _code > 1)) || _stages=${*:3}
   elif [[ $- != *e* ]]; then
+    ((_code != 127)) || o2lab_note missing "$_line" "${_running[1]}" "${_running[2]}" "$o2lab_offset"
     _code=0
   fi
-  o2lab_read_log_offset
   o2lab_note failed "$_line" "$_code" "$BASHPID" "${_running[1]}" "${_running[2]}" "$o2lab_offset" "${FUNCNAME[_depth - 1]}" \
     "$_stages" "${_details[@]}"
 }

@@ -11,6 +11,7 @@
 #include "help/help_formats.h"
 #include "help/help_request.h"
 #include "kernel/kernel_argument.h"
+#include "worker/script_link.h"
 
 namespace o2lab {
 
@@ -119,6 +120,8 @@ CommandOutcome call_command(const std::vector<std::string>& words, CommandLine& 
 }
 
 int run_command_line(int argc, char** argv) {
+  if (argc > 1 && std::string_view(argv[1]) == kScriptWaitArgument)
+    return run_script_wait({argv + 2, argv + argc});
   CommandLine line{argv[0], {argv + 1, argv + argc}, {}, {}};
   join_package_arguments(line.args);
   restore_resumed_command_line(line);

@@ -67,6 +67,14 @@ class ScriptParser {
 
   static void append(Statuses& to, const Statuses& more) { to.insert(to.end(), more.begin(), more.end()); }
 
+  void mark_conditions(const Statuses& statuses) {
+    for (const Status& status : statuses) out_.pipelines[status.pipeline].is_condition = true;
+  }
+
+  void mark_conditional_from(size_t first) {
+    for (size_t i = first; i < out_.pipelines.size(); ++i) out_.pipelines[i].is_conditional = true;
+  }
+
   void mark_ignored(const Statuses& statuses) {
     for (const Status& status : statuses) {
       if (status.in_subshell) continue;
@@ -130,12 +138,17 @@ class ScriptParser {
       const bool is_and = lexer_.consume_if_next("&&");
       if (!is_and && !lexer_.consume_if_next("||")) return all;
       lexer_.skip_blank_and_comment_lines();
+      static const std::set<std::string> tests{"[", "[[", "test", "grep"};
+      const size_t first = out_.pipelines.size();
+      const bool may_be_skipped = !is_and || out_.pipelines.back().is_conditional ||
+                                  tests.contains(out_.pipelines.back().stages.back().name);
       const Statuses next = pipeline();
+      if (may_be_skipped) mark_conditional_from(first);
       const ScriptPipeline& second = out_.pipelines.back();
       const bool simple =
           std::ranges::any_of(second.stages, [](auto& stage) { return !stage.words.empty(); });
       static const std::set<std::string> jumps{"continue", "break", "return", "exit"};
-      if (!is_and) all.clear();
+      if (!is_and) mark_conditions(std::exchange(all, {}));
       for (Status& status : all) {
         status.in_subshell = false;
         status.guards_jump = jumps.contains(out_.pipelines[next.back().pipeline].stages.front().name);
@@ -178,7 +191,8 @@ class ScriptParser {
 
   Statuses command(ScriptCommand& out) {
     lexer_.skip_blanks();
-    const size_t start = lexer_.position(), first_read = reads_.size();
+    const size_t start = lexer_.position(), first_read = reads_.size(),
+                 first_pipeline = out_.pipelines.size();
     Statuses statuses;
     if (lexer_.consume_test_expression()) {
       out.name = text_.substr(start, 2);
@@ -193,8 +207,10 @@ class ScriptParser {
       lexer_.take_keyword("}");
     } else if (lexer_.take_keyword("if")) {
       statuses = if_branches();
+      mark_conditional_from(first_pipeline);
     } else if (lexer_.take_keyword("case")) {
       statuses = case_branches();
+      mark_conditional_from(first_pipeline);
     } else if (const std::string_view word = lexer_.next_keyword();
                word == "while" || word == "until" || word == "for" || word == "select") {
       loop(word);
@@ -220,7 +236,7 @@ class ScriptParser {
   Statuses if_branches() {
     Statuses out;
     do {
-      list();
+      mark_conditions(list());
       if (lexer_.take_keyword("then")) append(out, list());
     } while (lexer_.take_keyword("elif"));
     if (lexer_.take_keyword("else")) append(out, list());
@@ -250,7 +266,7 @@ class ScriptParser {
     if (keyword == "while" || keyword == "until") {
       lexer_.consume_if_next(keyword);
       const size_t first = out_.pipelines.size();
-      list();
+      mark_conditions(list());
       for (size_t i = first; i < out_.pipelines.size(); ++i)
         if (const std::string& name = out_.pipelines[i].stages.front().name; !name.empty())
           loop_conditions_.insert(name);
@@ -309,7 +325,9 @@ class ScriptParser {
     const std::string outer = std::exchange(function_, std::move(name));
     const int loop_depth = std::exchange(loop_depth_, 0);
     ScriptCommand body;
+    const size_t first = out_.pipelines.size();
     command(body);
+    mark_conditional_from(first);
     loop_depth_ = loop_depth;
     function_ = outer;
     --depth_;

@@ -35,6 +35,9 @@ struct ScriptPipeline {
   bool negated = false;
   bool in_substitution = false;
   bool exit_status_is_read = false;  ///< the next command reads `$?`
+  bool is_condition = false;         ///< `if`, `while`, `until` or `||` tests the exit status
+  bool is_conditional =
+      false;  ///< it is in a branch or a function, or follows `||` or a test, so it may not run
   std::optional<AndList> unchecked_and_list;
 };
 

@@ -60,8 +60,8 @@ Topology parse_topology(std::string_view text, const fs::path& display_path) {
   out.file = display_path;
   for (const Setting& row : all_settings()) {
     if (row.toml_key == nullptr) continue;
-    for (const std::string& text : in.read_as_text(row.toml_key, row.toml_type))
-      row.to_topology({row.name != nullptr ? row.name : "", text, in.location_of(row.toml_key),
+    for (const std::string& value : in.read_as_text(row.toml_key, row.toml_type))
+      row.to_topology({row.name != nullptr ? row.name : "", value, in.location_of(row.toml_key),
                        display_path.parent_path()},
                       out);
   }

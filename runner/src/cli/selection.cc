@@ -277,7 +277,9 @@ std::string default_topology(const CaseChoice& choice, const RunOptions& run) {
   // If no case gets the kernel's timeouts, both results mean the same, and the empty one describes the run.
   const bool has_kernel_timeouts =
       std::ranges::any_of(cases_selected_by(choice), [](const RegisteredCase* one) {
-        return effective_topology_name(one->spec, kAutoTopology).ends_with(kKernelDefaultsTopology);
+        CaseSpec spec = one->spec;
+        spec.nodes = 1;  // --nodes may still lower the number
+        return effective_topology_name(spec, kAutoTopology).ends_with(kKernelDefaultsTopology);
       });
   return has_kernel_timeouts && !asks_for_real_time ? kAutoTopology : "";
 }

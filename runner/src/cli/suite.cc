@@ -5,6 +5,7 @@
 
 #include "base/error.h"
 #include "base/installed.h"
+#include "caseapi/case_stacks.h"
 #include "caseapi/settings.h"
 #include "caseapi/topology_file.h"
 #include "cli/remote_host.h"
@@ -77,7 +78,10 @@ void validate_suite_options(const RunArguments& options) {
 ExternalSuite::ExternalSuite(const RunArguments& given, const StopFd& stop)
     : options_(given),
       suite_dir_(validated_suite_dir(given, stop)),
-      image_(suite_dir_, find_topology(given.run.topology.empty() ? "three-node" : given.run.topology),
+      image_(suite_dir_,
+             find_topology(given.run.topology.empty() || given.run.topology == kAutoTopology
+                               ? "three-node"
+                               : given.run.topology),
              stop) {
   options_.patterns = {register_suite(
       {suite_dir_, join_remote_command(given.command), given.node == "all", suite_time_limit(given)},

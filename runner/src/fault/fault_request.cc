@@ -47,8 +47,9 @@ static std::vector<FaultKind> build_fault_kind_table() {
   }
   kinds.push_back(
       {"disk-grow", Target::all, "enlarge a disk to --size; needs --storage growing", "--size", false});
-  kinds.push_back({"expect-death", Target::node, "fail the case unless the node dies by --cause within --by",
-                   "--by", false});
+  kinds.push_back({"expect-death", Target::node,
+                   "fail the case unless the node dies by --cause within --by, or else within the timeouts",
+                   "", false});
   kinds.push_back({"expect-report", Target::all,
                    "fail the case unless the title of a kernel report contains --text", "--text", false});
   kinds.push_back({"expect-audit", Target::all,

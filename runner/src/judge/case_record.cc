@@ -7,6 +7,7 @@
 #include "base/strings.h"
 #include "console/report_rules.h"
 #include "judge/audits.h"
+#include "judge/finding_id.h"
 
 namespace o2lab {
 
@@ -57,9 +58,7 @@ std::string CaseRecord::step() const {
 
 void CaseRecord::fail(FailureClass failure, std::string text, const char* file, int line) {
   Finding finding{std::move(text), file, line};
-  finding.kind = failure == FailureClass::timeout ? FindingKind::timeout
-                 : failure == FailureClass::infra ? FindingKind::lab
-                                                  : FindingKind::check;
+  finding.kind = default_finding_kind(failure);
   fail(failure, std::move(finding));
 }
 
@@ -72,8 +71,11 @@ void CaseRecord::fail(FailureClass failure, Finding finding) {
   if (failure_ == FailureClass::none || failure == FailureClass::kernel ||
       (failure_ == FailureClass::infra && finding.of_data))
     failure_ = failure;
-  // A finding without a timestamp gets the start time of the case's current step.
-  if (!finding.at) finding.at = current_step_.empty() ? Clock::now() : step_started_at_;
+  finding.failure = failure;
+  // An audit finds what was wrong before it started. A check fails when its command ends.
+  if (!finding.at)
+    finding.at =
+        finding.kind == FindingKind::audit && !current_step_.empty() ? step_started_at_ : Clock::now();
   finding.step = current_step_;
   // The name of the current step is appended to the finding. If the finding has a `legacy_text`, the step is
   // appended there, because `text` already names the step.

@@ -26,6 +26,17 @@ CaseResult result_of(const CaseRecord& record) {
   return result;
 }
 
+TEST(CaseRecord, EachFindingKeepsItsOwnLabel) {
+  CaseRecord record;
+  record.fail(FailureClass::expectation, "mkfs failed");
+  record.fail(FailureClass::kernel, "fsck found damage");
+  CaseResult result;
+  record.copy_to(result);
+  const auto stored = nlohmann::json(result).get<CaseResult>();
+  EXPECT_EQ(stored.reason(), "CASE: mkfs failed");
+  EXPECT_STREQ(stored.label(stored.messages.at(1)), "KERNEL");
+}
+
 TEST(CaseRecord, KernelReportFailsTheCaseAndEndsItsWaits) {
   CaseRecord record;
   EXPECT_TRUE(record.report(2, report(ReportKind::lockdep, "inconsistent lock state qs_lock")));

@@ -88,4 +88,18 @@ Death classify_node_death(const NodeGone& gone, TimePoint since,
   return death;
 }
 
+void name_fence_requester(Death& death, const std::vector<Event>& events) {
+  if (death.cause != Cause::host_power) return;
+  std::vector<int> requesters;
+  for (const Event& e : events) {
+    if (e.node != death.node || e.at > death.at) continue;
+    if (e.is(event_type::kPowerCut)) requesters.clear();  // the case was faster
+    if (!e.fields.contains("action") || e.fields["action"] == "on") continue;
+    if (e.is(event_type::kPowerRequested)) requesters.push_back(e.fields.value("by", 0));
+    if (e.is(event_type::kPowerRequestCompleted)) std::erase(requesters, e.fields.value("by", 0));
+  }
+  if (!requesters.empty())
+    death.detail += fmt::format(", because node{} asked to fence node{}", requesters.front(), death.node);
+}
+
 }  // namespace o2lab

@@ -22,4 +22,8 @@ Death classify_node_death(const NodeGone& gone);
 Death classify_node_death(const NodeGone& gone, TimePoint since,
                           const std::function<std::vector<SbdMessage>()>& messages);
 
+/// If the power switch is executing a request to fence the dead node, adds the requester to Death::detail.
+/// `events` are those of the node since it was powered on, oldest first.
+void name_fence_requester(Death& death, const std::vector<Event>& events);
+
 }  // namespace o2lab

@@ -19,6 +19,18 @@ NodeGone gone(std::vector<KernelReport> reports, bool by_host = false) {
   return {2, from_ns(5), by_host, false, std::move(reports), "last words"};
 }
 
+TEST(FenceRequester, IsNamedOnlyWhileItsRequestIsOpen) {
+  const auto event = [](EventType type) {
+    return Event{from_ns(1), 2, type.source, type.kind, {{"by", 1}, {"action", "off"}}};
+  };
+  Death death{2, from_ns(2), Cause::host_power, "cut"};
+  name_fence_requester(death,
+                       {event(event_type::kPowerRequested), event(event_type::kPowerRequestCompleted)});
+  EXPECT_EQ(death.detail, "cut");
+  name_fence_requester(death, {event(event_type::kPowerRequested)});
+  EXPECT_EQ(death.detail, "cut, because node1 asked to fence node2");
+}
+
 TEST(Death, FenceHasTheLastReasonBeforeIt) {
   EXPECT_EQ(classify_node_death(
                 gone({report(ReportKind::o2hb_write_timeout, 1), report(ReportKind::ocfs2_fence, 2)}))

@@ -50,11 +50,17 @@ bool is_fsck_finding(const Finding& finding) {
 
 void append_failures(const std::vector<Finding>& findings, std::vector<Finding>& out) {
   for (const Finding& finding : findings)
-    if (finding.kind != FindingKind::note && finding.kind != FindingKind::lab)
+    if (finding.kind != FindingKind::note && finding.kind != FindingKind::lab &&
+        finding.kind != FindingKind::setup)
       for (Finding& part : split_by_fsck_problem_code(finding)) out.push_back(std::move(part));
 }
 
 }  // namespace
+
+FindingKind default_finding_kind(FailureClass failure) {
+  if (failure == FailureClass::timeout) return FindingKind::timeout;
+  return failure == FailureClass::infra ? FindingKind::lab : FindingKind::check;
+}
 
 std::string mask_numbers(const std::string& text) {
   static const Pattern numbers(

@@ -61,4 +61,7 @@ std::string mask_numbers(const std::string& text);
 void to_json(nlohmann::json& out, const FindingId& id);
 void from_json(const nlohmann::json& in, FindingId& id);
 
+/// Returns the kind of a finding that has only a text.
+FindingKind default_finding_kind(FailureClass failure);
+
 }  // namespace o2lab

@@ -51,6 +51,17 @@ while [ $i -lt $n ]; do
 done
 rm -r "$at")sh";
 
+/// Saves the logs that exist, also if the case itself has started the daemons.
+void save_cluster_manager_logs(Node& node, const fs::path& dir) try {
+  for (const char* daemon : {"pacemaker", "corosync"})
+    if (const std::string text =
+            node.run(fmt::format("tail -c 4000000 /var/log/{0}/{0}.log", daemon), kLockStateTimeout).out;
+        !text.empty())
+      write_file(dir / fmt::format("{}.{}.log", node.name(), daemon), text);
+} catch (const Error&) {
+  // The state of the locks has already shown whether the node answers.
+}
+
 }  // namespace
 
 std::string lock_state_script(const std::string& debugfs, const StackRow& stack) {
@@ -89,6 +100,8 @@ std::map<std::string, std::string> save_lock_state(Cluster& cluster, const fs::p
     } catch (const std::exception& error) {
       error_text = error.what();
     }
+    if (cluster.topology().image != Topology().image && node.running() && !node.suspended())
+      save_cluster_manager_logs(node, dir);
     const std::lock_guard lock(mutex);
     if (!error_text.empty()) missing[name] = error_text;
     for (const auto& [source, reason] : unanswered) missing[fmt::format("{}: {}", name, source)] = reason;

@@ -8,6 +8,7 @@
 #include <cmath>
 #include <ctime>
 
+#include "judge/setup_failure.h"
 #include "stack/stack.h"
 
 namespace o2lab {
@@ -135,7 +136,8 @@ ClusterSettings cluster_settings(const Topology& topology, int nodes) {
 const char* CaseResult::label(const Finding& finding) const {
   if (finding.kind == FindingKind::setup) return "SETUP";
   // After an infrastructure error, no finding says anything about the kernel.
-  const bool has_own_class = finding.failure != FailureClass::none && failure != FailureClass::infra;
+  const bool has_own_class =
+      finding.failure != FailureClass::none && (failure != FailureClass::infra || is_setup_failure(*this));
   return name_of(has_own_class ? finding.failure : failure);
 }
 

@@ -43,6 +43,7 @@ FindingKind finding_kind_named(const std::string& name) {
 void to_json(json& out, const Finding& f) {
   out = {{"text", f.text}, {"file", f.file}, {"line", f.line}};
   if (f.kind != FindingKind::note) out["kind"] = name_of(f.kind);
+  if (f.failure != FailureClass::none) out["failure_class"] = name_of(f.failure);
   if (!f.nodes.empty()) out["nodes"] = f.nodes;
   if (f.at) out["ns"] = to_ns(*f.at);
   for (const auto& [key, value] :
@@ -55,6 +56,9 @@ void from_json(const json& in, Finding& f) {
   f.file = in.value("file", "");
   f.line = in.value("line", 0);
   f.kind = finding_kind_named(in.value("kind", name_of(FindingKind::note)));
+  f.failure = enum_from_json_name(in.value("failure_class", ""),
+                                  {FailureClass::none, FailureClass::kernel, FailureClass::expectation,
+                                   FailureClass::timeout, FailureClass::infra});
   f.nodes = in.value("nodes", std::vector<int>{});
   if (const auto at = in.find("ns"); at != in.end()) f.at = from_ns(*at);
   f.expected = in.value("expected", "");

@@ -10,6 +10,7 @@
 
 #include "base/strings.h"
 #include "judge/failure_signature.h"
+#include "judge/setup_failure.h"
 #include "report/known_bug_text.h"
 #include "report/legs.h"
 #include "report/outcome.h"
@@ -109,16 +110,26 @@ void add_failures(SummaryPrinter& out, const RunResult& run, const fs::path& run
     }
     if (++times_shown[display_name_with_kernel(c, run)] > kMaxPerCase) continue;
     out.error_line(c.verdict == Verdict::error ? "error" : "failed", display_name_with_kernel(c, run));
-    if (const std::string reason = to_truncated_line(c.reason(), 160); !reason.empty()) out.line("", reason);
-    if (c.failure == FailureClass::expectation && !c.messages.empty())
+    if (const std::string reason = to_truncated_line(c.reason(), is_setup_failure(c) ? 500 : 160);
+        !reason.empty())
+      out.line("", reason);
+    if (!c.messages.empty() &&
+        (c.failure == FailureClass::expectation || c.messages.front().failure == FailureClass::expectation ||
+         c.messages.front().kind == FindingKind::setup))
       add_message_details(out, c.messages.front().text);
     if (!c.messages.empty() && !c.messages.front().place().empty())
       out.line("", "at " + c.messages.front().place());
+    std::set<std::string> labels{c.label()};
+    for (const Finding& later : c.messages)
+      if (later.failure != FailureClass::none && labels.insert(c.label(later)).second)
+        out.line("", to_truncated_line(fmt::format("then {}: {}", c.label(later), later.text), 160));
     if (const std::string title = syzbot_title_of(c); !title.empty())
       out.line("", "syzbot's title: " + to_truncated_line(title, 160));
     if (c.failure == FailureClass::kernel && !c.kernel_reports.empty() && !std::exchange(report_shown, true))
       add_kernel_report(out, c.kernel_reports.front());
     out.line("", "see " + first_path_to_inspect(c, run_dir));
+    for (const Artefact& file : c.artefacts)
+      if (file.path.ends_with("/bundle.tar.zst")) out.line("", "bundle " + (run_dir / file.path).native());
   }
   if (tests > kMaxTests) out.line("", fmt::format("{} more tests have failed", tests - kMaxTests));
   for (const auto& [name, times] : times_shown)
@@ -201,9 +212,9 @@ std::string console_summary(const RunResult& run, const fs::path& run_dir, bool 
   out.out += run_setup_summary_text(describe_run_setup(run));
   out.line("took", run_duration_text(run));
   out.line("run", (run_dir / "index.html").native());
-  if (n.errors > 0)
-    out.line("note", fmt::format("{} of the failures {}, not a verdict on the kernel", n.errors,
-                                 n.errors == 1 ? "is an infrastructure error" : "are infrastructure errors"));
+  if (const auto errors = n.errors - std::ranges::count_if(run.cases, is_setup_failure); errors > 0)
+    out.line("note", fmt::format("{} of the failures {}, not a verdict on the kernel", errors,
+                                 errors == 1 ? "is an infrastructure error" : "are infrastructure errors"));
   const std::vector<std::string> problems = run_level_failures(run);
   for (const std::string& problem : problems) out.error_line("problem", to_truncated_line(problem, 400));
   const char* color_code = n.failed > 0 || !problems.empty() ? "31" : n.passed > 0 ? "32" : "33";

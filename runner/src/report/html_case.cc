@@ -136,6 +136,8 @@ std::string messages_html(const CaseResult& c) {
   for (const Finding& m : c.messages) {
     out += "<div class=\"message\">";
     if (!m.place().empty()) out += "<div class=\"place\"><code>" + escape_html(m.place()) + "</code></div>";
+    if (c.failed() && m.failure != FailureClass::none)
+      out += fmt::format("<span class=\"tag\">{}</span>", c.label(m));
     out += "<pre>" + escape_html(strip_terminal_escapes(m.text)) + "</pre></div>\n";
   }
   for (const Finding& warning : c.warnings)
@@ -229,7 +231,7 @@ std::string case_html(const CaseResult& c, const CaseHeading& heading, const std
   std::string out = section_begin_html(c, heading);
   if (!c.warnings.empty()) out += "<span class=\"tag\">warning</span>";
   if (c.failed() && c.failure != FailureClass::none)
-    out += fmt::format("<span class=\"tag\">{}</span>", name_of(c.failure));
+    out += fmt::format("<span class=\"tag\">{}</span>", c.label());
   out += fmt::format("<span class=\"soft num\">{}</span></summary>\n",
                      c.verdict == Verdict::skip ? "" : human(c.duration()));
   const std::string timeline = timeline_html(c, events, origin, extras);

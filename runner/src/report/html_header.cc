@@ -8,6 +8,7 @@
 
 #include "base/strings.h"
 #include "judge/finding_id.h"
+#include "judge/setup_failure.h"
 #include "report/outcome.h"
 #include "report/repetitions.h"
 #include "report/setup_text.h"
@@ -124,9 +125,9 @@ std::string run_header_html(const RunResult& run, const CaseLabels& labels, cons
   for (size_t i = 1; i < comparison.size(); ++i) out += "<p>" + escape_html(comparison[i]) + "</p>\n";
   out += fmt::format("<p class=\"soft small\">{} in {}, started {}{}</p>\n", summary_line(n),
                      run_duration_text(run), start_time_text(run), setup_lines_html(run, !extras.patch_test));
-  if (n.errors > 0)
-    out += fmt::format("<p>{} of the failures {} (INFRA), which says nothing about the kernel.</p>\n",
-                       n.errors, n.errors == 1 ? "is an infrastructure error" : "are infrastructure errors");
+  if (const auto errors = n.errors - std::ranges::count_if(run.cases, is_setup_failure); errors > 0)
+    out += fmt::format("<p>{} of the failures {} (INFRA), which says nothing about the kernel.</p>\n", errors,
+                       errors == 1 ? "is an infrastructure error" : "are infrastructure errors");
   out += failure_list_html(run, labels, sections);
   if (n.failed > 0)
     out += R"(<nav><a href="#all-cases">All cases</a> <a href="#what-ran">What ran</a></nav>)";

@@ -105,6 +105,7 @@ svg.timeline text { paint-order: stroke; stroke: var(--card); stroke-width: 4px;
 svg.key path { stroke: var(--info); } svg.key.fault path { stroke: var(--fault); } svg.key.fault text { fill: var(--fault); }
 svg.key.bad path { stroke: var(--bad); stroke-width: 1.5; } svg.key.bad text { fill: var(--bad); }
 svg .alive { fill: var(--code); } svg .band { fill: var(--fault); fill-opacity: .22; } svg .band.all { fill-opacity: .06; }
+svg .command { fill: currentColor; fill-opacity: .45; }
 svg .member { fill: var(--good); } svg .connected { fill: var(--info); } svg .recovery { fill: var(--info); fill-opacity: .3; }
 svg .expected { fill: var(--bad); fill-opacity: .07; stroke: var(--bad); stroke-dasharray: 4 3; stroke-width: 1; vector-effect: non-scaling-stroke; }
 svg .beats { stroke: var(--soft); stroke-width: 1.2; fill: none; vector-effect: non-scaling-stroke; }

@@ -47,6 +47,7 @@ std::string timeline_legend_html() {
 <span><svg width="12" height="12"><circle class="good" cx="6" cy="6" r="5"/></svg>up, connected, recovered</span>
 <span><svg width="12" height="12"><circle class="info" cx="6" cy="6" r="3.5"/></svg>down, silence, quorum</span>
 <span><svg width="12" height="14"><rect class="step" x="4" width="3" height="14"/></svg>step of the case</span>
+<span><svg width="16" height="12"><rect class="command" y="4" width="16" height="5"/></svg>command on a node</span>
 <span><svg width="16" height="12"><rect class="recovery" width="16" height="12"/></svg>recovery</span>
 <span><svg width="16" height="12"><path class="beats" d="M3 3v6M8 3v6M13 3v6"/></svg>heartbeat write</span>
 <span><svg width="16" height="12"><rect class="member" y="4" width="16" height="2"/><rect class="connected" y="6" width="16" height="2"/></svg>one row per peer: seen as up, connected</span>
@@ -64,7 +65,8 @@ std::string timeline_html(const CaseResult& c, const std::vector<Event>& events,
                           .death_windows = death_windows(c, events),
                           .heartbeats = beats == extras.heartbeats.end()
                                             ? std::map<int, std::vector<TimePoint>>()
-                                            : beats->second};
+                                            : beats->second,
+                          .commands = command_bars(events, c.failed() ? 200 : 20)};
   if (view.shown_events.empty()) return "";
   const auto all = static_cast<size_t>(std::ranges::count_if(
       events, [](const Event& e) { return timeline_symbol_of(e) != TimelineSymbol::hidden; }));

@@ -118,7 +118,7 @@ void add_case(pugi::xml_node suite, const std::string& classname, const CaseResu
   } else if (c.failed()) {
     pugi::xml_node failure = node.append_child(c.verdict == Verdict::error ? "error" : "failure");
     add_attribute(failure, "message", to_truncated_line(c.reason(), 1000));
-    add_attribute(failure, "type", name_of(c.failure));
+    add_attribute(failure, "type", c.label());
     add_text(failure, failure_text(c));
   }
   if (const std::string output = output_text(c, attachment_dir); !output.empty())

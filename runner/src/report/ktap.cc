@@ -44,7 +44,7 @@ void add_case(std::string& out, size_t number, const CaseResult& c) {
     add_diagnostics(out, indent, c.name + ": warning: " + warning.text);
   if (c.failed() || c.failed_as_expected()) {
     if (c.failure != FailureClass::none)
-      add_diagnostics(out, indent, fmt::format("{}: {}", c.name, name_of(c.failure)));
+      add_diagnostics(out, indent, fmt::format("{}: {}", c.name, c.label()));
     for (const Finding& m : c.messages) {
       // Prefix the message with its file and line, unless it already starts with them, as the messages of
       // shell script cases do.

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <set>
 
+#include "judge/setup_failure.h"
 #include "report/json.h"
 #include "report/request_options.h"
 #include "report/summary_line.h"
@@ -149,11 +150,12 @@ int exit_code_of(const RunResult& run) {
   if (!run_level_failures(run).empty()) return 1;
   const auto tolerated = cases_below_failure_rate_limit(run);
   for (const CaseResult& one : run.cases) {
-    if (!one.failed()) continue;
+    if (!one.failed() || is_setup_failure(one)) continue;
     const std::string name = one.full_name();
     const std::string case_name = is_external_suite_test(one) ? name.substr(0, name.find('/')) : name;
     if (one.unexpected_pass || !tolerated.contains({leg_name_of(one), case_name})) return 1;
   }
+  if (std::ranges::any_of(run.cases, is_setup_failure)) return 2;
   // With more shards than cases, some shards are empty. GoogleTest documents that this is not an error.
   if (run.cases.empty() && run.shard.total > 1) return 0;
   const VerdictCounts counts = count_results(run.cases);

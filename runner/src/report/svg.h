@@ -24,6 +24,17 @@ std::string interval_svg(const Interval& interval);
 std::vector<Event> timeline_events(const CaseResult& result, const std::vector<Event>& events,
                                    size_t limit = 180);
 
+/// A command that has run on a node.
+struct CommandBar {
+  int node = 0;
+  TimePoint from, to;
+  std::string label;
+};
+
+/// Returns the commands that have ended since the body of the case started. Of more than `limit`, the longest
+/// are kept.
+std::vector<CommandBar> command_bars(const std::vector<Event>& events, size_t limit);
+
 /// Data for the timeline of one case.
 struct TimelineData {
   TimeOrigin origin;
@@ -32,6 +43,7 @@ struct TimelineData {
   std::vector<Span> state_spans;
   std::vector<DeathWindow> death_windows;
   std::map<int, std::vector<TimePoint>> heartbeats;  ///< heartbeat writes that reached the disk, by node
+  std::vector<CommandBar> commands = {};
 };
 
 /// Draws the timeline of a case as one line of text. The timeline has lanes for the case, each node, the

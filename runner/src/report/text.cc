@@ -78,7 +78,7 @@ std::string percent_encode_path(std::string_view path) {
 std::string full_failure_reason(const CaseResult& result) {
   if (result.messages.empty()) return result.reason();
   const std::string& text = result.messages.front().text;
-  return result.failure == FailureClass::none ? text : fmt::format("{}: {}", name_of(result.failure), text);
+  return result.failure == FailureClass::none ? text : fmt::format("{}: {}", result.label(), text);
 }
 
 std::string first_line(const CaseKernelReport& report) {

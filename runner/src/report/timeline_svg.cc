@@ -7,6 +7,7 @@
 #include <map>
 #include <utility>
 
+#include "base/valid_text.h"
 #include "report/svg.h"
 #include "report/text.h"
 #include "report/timeline_labels.h"
@@ -18,6 +19,7 @@ constexpr double kKeyRowHeightPx = 16;
 constexpr double kAxisHeightPx = 22;
 constexpr double kEventRowHeightPx = 30;
 constexpr double kHeartbeatRowHeightPx = 8;
+constexpr double kCommandBarHeightPx = 5;
 constexpr double kPeerRowHeightPx = 6;
 constexpr size_t kMaxPeerRowsPerNode = 16;
 // Limits for the number of bars that show when a node saw a peer as up or was connected to it. Thousands of
@@ -93,6 +95,7 @@ class TimelineRenderer {
         from_, length_, bottom_);
     draw_spans();
     draw_death_windows();
+    draw_commands();
     draw_heartbeats();
     out_ += "</svg>";
     draw_key_events();
@@ -189,6 +192,12 @@ class TimelineRenderer {
                          lane->second.top + 1, kEventRowHeightPx - 2, "death expected: " + window.cause);
   }
 
+  void draw_commands() {
+    for (const CommandBar& bar : view_.commands)
+      if (const auto lane = lanes_.find(fmt::format("node{}", bar.node)); lane != lanes_.end())
+        draw_rectangle("command", bar.from, bar.to, lane->second.top + 1, kCommandBarHeightPx, bar.label);
+  }
+
   void draw_heartbeats() {
     for (const auto& [node, times] : view_.heartbeats) {
       const auto lane = lanes_.find(fmt::format("node{}", node));
@@ -281,6 +290,23 @@ std::vector<Event> timeline_events(const CaseResult& result, const std::vector<E
   }
   if (out.size() > limit) out.resize(limit);
   std::stable_sort(out.begin(), out.end(), [](const Event& a, const Event& b) { return a.at < b.at; });
+  return out;
+}
+
+std::vector<CommandBar> command_bars(const std::vector<Event>& events, size_t limit) {
+  std::vector<CommandBar> out;
+  for (const Event& e : events) {
+    if (e.is(event_type::kCaseBodyStarted)) out.clear();
+    if (!e.is(event_type::kSshCommand) || !e.fields.contains("ms")) continue;
+    const Duration took = e.fields.value("ms", int64_t{0}) * 1ms;
+    const nlohmann::json status = e.fields.value("status", nlohmann::json(0));
+    out.push_back(
+        {e.node, e.at - took, e.at,
+         fmt::format("{} ({}, {})", to_truncated_line(e.fields.value("command", ""), 80), human(took),
+                     status.is_string() ? status.get<std::string>() : "exit " + status.dump())});
+  }
+  std::ranges::stable_sort(out, std::greater(), [](const CommandBar& bar) { return bar.to - bar.from; });
+  if (out.size() > limit) out.resize(limit);
   return out;
 }
 

@@ -71,7 +71,8 @@ bool is_generated_by_syzkaller(const fs::path& file, std::string_view text) {
 bool mounts_damaged_images(const fs::path& file, std::string_view text) {
   return is_generated_by_syzkaller(file, text) ||
          std::ranges::any_of(split_lines(text), [](const std::string& line) {
-           return split_words(lower_case(line)) == std::vector<std::string>{"//", "images:", "damaged"};
+           return split_words(lower_case(line.substr(0, line.find_first_of("(#")))) ==
+                  std::vector<std::string>{"//", "images:", "damaged"};
          });
 }
 

@@ -19,6 +19,11 @@ namespace o2lab {
 
 namespace {
 
+/// Is linked into every program, whose output would otherwise stay in its buffer when it hangs or crashes.
+constexpr const char* kUnbufferedOutputSource = R"(#include <stdio.h>
+__attribute__((constructor(101))) static void unbuffer(void) { setvbuf(stdout, NULL, _IONBF, 0); }
+)";
+
 ProgramResult run_c_compiler(std::vector<std::string> arguments) {
   if (find_program("cc").empty())
     fail(ErrorKind::environment, "cc: not found: a C reproducer needs the packages gcc and libc6-dev");
@@ -64,7 +69,7 @@ std::string cause_of_compile_failure(const std::string& output) {
 
 fs::path compile_c_reproducer(const fs::path& file, const std::string& text) {
   const fs::path dir = fs::absolute(file).parent_path();
-  std::string inputs = text;
+  std::string inputs = kUnbufferedOutputSource + text;
   for (const ScriptFile& header : files_used_by_case_file(file, text))
     inputs += '\0' + read_file_or_empty(dir / header.name);
   fs::path program = cache_dir() / "reproducers" / sha256_of(inputs).substr(0, 16);
@@ -75,8 +80,10 @@ fs::path compile_c_reproducer(const fs::path& file, const std::string& text) {
   const fs::path source = scratch.path() / "source.c", output = scratch.path() / "program";
   write_file(source,
              fmt::format("#line 1 {}\n{}\n", json_text(nlohmann::json(file.filename().native())), text));
-  const ProgramResult compiled =
-      run_c_compiler({"-O2", "-w", "-static", "-s", "-pthread", "-iquote", dir, "-o", output, source, "-lm"});
+  const fs::path unbuffer = scratch.path() / "unbuffer.c";
+  write_file(unbuffer, kUnbufferedOutputSource);
+  const ProgramResult compiled = run_c_compiler(
+      {"-O2", "-w", "-static", "-s", "-pthread", "-iquote", dir, "-o", output, source, unbuffer, "-lm"});
   if (!compiled.status.ok()) {
     const fs::path log = program.native() + ".log";
     write_file(log, compiled.out);
@@ -106,7 +113,7 @@ fs::path find_syzkaller_tool(const fs::path& file, const char* name) {
 }
 
 /// Returns the flags of syz-execprog for the options that syzbot writes into a program as `#{"procs":2,…}`.
-std::vector<std::string> syz_execprog_flags(const fs::path& file, const std::string& text) {
+std::vector<std::string> syz_execprog_flags(const fs::path& file, const std::string& text, bool is_emulated) {
   nlohmann::json options = nlohmann::json::object();
   try {
     for (const std::string& line : split_lines(text))
@@ -114,10 +121,21 @@ std::vector<std::string> syz_execprog_flags(const fs::path& file, const std::str
     // syzbot omits the options that are false.
     const bool has_options = !options.empty();
     const std::string sandbox = options.value("sandbox", "");
-    return {fmt::format("-repeat={}", options.value("repeat", !has_options) ? 0 : 1),
-            fmt::format("-threaded={}", options.value("threaded", !has_options)),
-            fmt::format("-procs={}", options.value("procs", 1)),
-            "-sandbox=" + (sandbox.empty() ? "none" : sandbox)};
+    std::vector<std::string> flags{fmt::format("-repeat={}", options.value("repeat", !has_options) ? 0 : 1),
+                                   fmt::format("-threaded={}", options.value("threaded", !has_options)),
+                                   fmt::format("-procs={}", options.value("procs", 1)),
+                                   "-sandbox=" + (sandbox.empty() ? "none" : sandbox)};
+    // Some versions of syz-execprog lack the other flags, so they are passed only if they have an effect.
+    if (options.value("collide", false)) flags.emplace_back("-collide=true");
+    if (const int argument = options.value("sandbox_arg", 0); argument != 0)
+      flags.push_back(fmt::format("-sandbox_arg={}", argument));
+    if (options.value("fault", false))
+      for (const char* name : {"fault_call", "fault_nth"})
+        flags.push_back(fmt::format("-{}={}", name, options.value(name, 0)));
+    // Without the slowdown, a call gets 50 ms, in which an emulated node cannot mount an image.
+    if (const int slowdown = std::max(options.value("slowdown", 1), is_emulated ? 10 : 1); slowdown > 1)
+      flags.push_back(fmt::format("-slowdown={}", slowdown));
+    return flags;
   } catch (const nlohmann::json::exception& error) {
     fail(ErrorKind::input, "{}: the line of options, #{{…}}, is damaged: {}", file.native(),
          to_truncated_line(error.what()));
@@ -126,8 +144,8 @@ std::vector<std::string> syz_execprog_flags(const fs::path& file, const std::str
 
 }  // namespace
 
-ReproducerProgram prepare_reproducer_program(const fs::path& file,
-                                             const std::vector<std::string>& arguments) {
+ReproducerProgram prepare_reproducer_program(const fs::path& file, const std::vector<std::string>& arguments,
+                                             bool is_emulated) {
   const std::string text = read_reproducer(file);
   const auto on_node = [](const char* name) { return fmt::format("{}/{}", kReproducerNodeDir, name); };
   ReproducerProgram out;
@@ -142,7 +160,7 @@ ReproducerProgram prepare_reproducer_program(const fs::path& file,
   }
   for (const char* tool : {"syz-execprog", "syz-executor"}) out.files[tool] = find_syzkaller_tool(file, tool);
   append({on_node("syz-execprog"), "-executor=" + on_node("syz-executor")});
-  append(syz_execprog_flags(file, text));
+  append(syz_execprog_flags(file, text, is_emulated));
   append(arguments);
   append({on_node("repro.syz")});
   return out;

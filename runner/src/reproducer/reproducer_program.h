@@ -21,6 +21,7 @@ struct ReproducerProgram {
 /// Compiles a C program statically, unless the cache has the result. For a syz program, finds syz-execprog
 /// and syz-executor next to it or in PATH. `arguments` are passed to the program. Throws ErrorKind::input
 /// with one line if the program does not compile or is for another architecture, or if a tool is missing.
-ReproducerProgram prepare_reproducer_program(const fs::path& file, const std::vector<std::string>& arguments);
+ReproducerProgram prepare_reproducer_program(const fs::path& file, const std::vector<std::string>& arguments,
+                                             bool is_emulated = false);
 
 }  // namespace o2lab

@@ -76,8 +76,8 @@ std::string reproducer_script::set_up() {
 }
 
 std::string reproducer_script::run(const std::vector<std::string>& command, const std::string& directory) {
-  // The outer shell converts a fatal signal to an exit status.
-  return fmt::format("sh -c {} sh {} {} {}; exit $?", shell_quoted(kReproducerStartScript),
+  // The outer shell converts a fatal signal to an exit status. One stream keeps output and errors in order.
+  return fmt::format("sh -c {} sh {} {} {} 2>&1; exit $?", shell_quoted(kReproducerStartScript),
                      kReproducerTraceInstance,
                      shell_quoted(directory.empty() ? fmt::format("{}/work", kReproducerNodeDir) : directory),
                      shell_line(command));

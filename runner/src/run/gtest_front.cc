@@ -29,7 +29,7 @@ void report_result_to_gtest(const CaseResult& result, const CaseSpec& spec) {
     if (!message.file.empty())
       ADD_FAILURE_AT(message.file.c_str(), message.line) << text;
     else
-      ADD_FAILURE_AT(spec.file.c_str(), spec.line) << name_of(result.failure) << ": " << text;
+      ADD_FAILURE_AT(spec.file.c_str(), spec.line) << result.label(message) << ": " << text;
   }
 }
 

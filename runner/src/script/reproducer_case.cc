@@ -11,9 +11,11 @@
 #include "caseapi/setting_values.h"
 #include "caseapi/settings.h"
 #include "judge/case_skip.h"
+#include "judge/setup_failure.h"
 #include "judge/taint_audit.h"
 #include "kernel/kernel_builder.h"
 #include "reproducer/reproducer_file.h"
+#include "reproducer/reproducer_needs.h"
 #include "reproducer/reproducer_program.h"
 #include "reproducer/reproducer_watch.h"
 #include "script/capped_file.h"
@@ -31,6 +33,8 @@ namespace {
 constexpr Duration kReproducerStepTimeout = 300s;
 
 constexpr Duration kDefaultReproducerTimeLimit = 60s;
+/// The exit status with which a test program declares that it cannot run, as in Automake and Meson.
+constexpr int kExitCodeSkip = 77;
 
 std::string text_of_setting(const CaseSpec& spec, const char* name) {
   const SettingValue* value = last_value_of(spec.settings, name);
@@ -60,6 +64,7 @@ class ReproducerCommand {
 
   /// Waits until the command ends or `limit` has passed. Returns nothing if the command is still running.
   std::optional<ExitStatus> wait(const std::string& what, Duration limit) {
+    const TimePoint started = Clock::now();
     const Deadline deadline = Deadline::in(limit);
     std::optional<ExitStatus> status;
     lab_.wait_until(what, limit + kReproducerStepTimeout, [&] {
@@ -67,6 +72,10 @@ class ReproducerCommand {
       log_.punch_hole_between_head_and_tail(log_.size());
       return PredicateResult{status || deadline.passed(), ""};
     });
+    lab_.events().add(1, event_type::kSshCommand,
+                      {{"command", "wait for " + what},
+                       {"ms", (Clock::now() - started) / 1ms},
+                       {"status", status ? status->text() : "unfinished"}});
     return status;
   }
   std::string output() const { return log_.read(0, log_.size(), CappedFile::kBytesKeptAtEachEnd); }
@@ -116,6 +125,14 @@ void fail_by_kernel_taint(Lab& lab) {
       "the program has tainted the kernel with a WARN or an oops that the console does not show");
 }
 
+/// Returns which feature the program uses that the kernel of the node lacks, or an empty string.
+std::string lacking_feature_reason(Node& node, const std::string& source) {
+  for (const KernelFeature& feature : kernel_features_used_by(source))
+    if (!node.run(fmt::format("test -e {}", feature.file)).ok())
+      return fmt::format("the program uses {}, which this kernel lacks: {}", feature.name, feature.remedy);
+  return "";
+}
+
 /// Skips the case unless the program has reached a file system. `ending` describes how the program ended.
 void require_reproducer_activity(Lab& lab, const ReproducerActivity& activity, const std::string& ending) {
   if (!activity.was_traced)
@@ -163,12 +180,19 @@ void run_reproducer(Lab& lab) {
     lab.record().warn(warning);
   const fs::path stored = lab.cluster().plan().log_dir / stored_reproducer_name(file);
   write_file(stored, text);
-  ReproducerProgram program =
-      prepare_reproducer_program(file, split_words(text_of_setting(lab.spec(), "Arguments")));
+  ReproducerProgram program = prepare_reproducer_program(
+      file, split_words(text_of_setting(lab.spec(), "Arguments")), lab.cluster().plan().accel != Accel::kvm);
   if (is_syz_program(file)) program.files[stored.filename()] = stored;
   lab.step("prepare the program");
-  run_reproducer_step(lab, "set up the tracing", reproducer_script::set_up());
-  copy_reproducer_to_node(lab, program.files);
+  std::string lacking_feature;
+  try {
+    run_reproducer_step(lab, "set up the tracing", reproducer_script::set_up());
+    copy_reproducer_to_node(lab, program.files);
+    lacking_feature = lacking_feature_reason(lab.node(1), text);
+  } catch (const Error& error) {
+    if (error.kind() != ErrorKind::check) throw;
+    return lab.record().fail(FailureClass::infra, setup_finding(error));
+  }
 
   // The step includes the cleanup, because the report of a crash may arrive after the program has ended.
   lab.step("run the program");
@@ -185,8 +209,19 @@ void run_reproducer(Lab& lab) {
   lab.record().set_step("");
   if (activity.tainted_kernel && !read_error_taint_flags(lab.node(1)).empty())
     return fail_by_kernel_taint(lab);
+  // The program has run in spite of a lacking feature, because a crash is a result in any case.
+  if (!lacking_feature.empty()) throw CaseSkipped(lacking_feature);
+  for (const SetupComplaint& complaint : setup_complaints_in(running.output())) {
+    if (complaint.is_decisive) throw CaseSkipped("the program could not set itself up: " + complaint.line);
+    lab.record().warn({complaint.line});
+  }
   require_reproducer_activity(lab, activity, ending);
   if (status && status->ok()) return;
+  // A program of syzkaller ignores the results of its calls, and exits with an error only if it cannot go on.
+  const bool has_only_refused_mounts = !activity.mounted && !activity.used_cluster_code;
+  if (status &&
+      (status->code == kExitCodeSkip || (is_generated_by_syzkaller(file, text) && !has_only_refused_mounts)))
+    throw CaseSkipped("gave up: " + ending);
   // An endless loop is the usual form of a reproducer, but a hang looks the same. So the limit only warns.
   if (!status || is_generated_by_syzkaller(file, text))
     lab.record().warn({ending});

@@ -8,6 +8,7 @@
 #include "base/refusal_for_test.h"
 #include "base/temporary_dir.h"
 #include "reproducer/reproducer_file.h"
+#include "reproducer/reproducer_needs.h"
 #include "reproducer/reproducer_program.h"
 #include "reproducer/reproducer_watch.h"
 
@@ -107,6 +108,14 @@ TEST_F(ReproducerTest, SyzExecprogForAnotherArchitectureIsRefused) {
   save("syz-execprog", header);
   EXPECT_THAT(input_error_of([&] { prepare_reproducer_program(save("a.syz", "f()\n"), {}); }),
               HasSubstr("syz-execprog: not a program for x86-64"));
+}
+
+TEST(ReproducerNeeds, FollowFromTheSourceAndTheOutput) {
+  EXPECT_TRUE(kernel_features_used_by("#{\"repeat\":true}\nmkdir(&(0x7f00))\n").empty());
+  EXPECT_STREQ(kernel_features_used_by("mkdir(&(0x7f00)) (fail_nth: 3)\n").at(0).name, "fault injection");
+  const std::string start = "the reproducer may not work as expected: ";
+  EXPECT_FALSE(setup_complaints_in(start + "swap setup failed\n").at(0).is_decisive);
+  EXPECT_TRUE(setup_complaints_in(start + "leak checking setup failed\n").at(0).is_decisive);
 }
 
 TEST(ReproducerWatch, OnlyErrorsAboutTheProgramsImagesAreIgnored) {

@@ -17,21 +17,16 @@
 #include "caseapi/topology_file.h"
 #include "reproducer/reproducer_file.h"
 #include "script/reproducer_case.h"
+#include "script/script_body.h"
 #include "script/script_header.h"
 #include "script/script_run.h"
 #include "stack/file_systems.h"
+#include "stack/stack.h"
 #include "storage/storage.h"
-#include "worker/lab_control.h"
-#include "worker/lab_record.h"
 
 namespace o2lab {
 
 namespace {
-
-constexpr Duration kDefaultScriptTimeLimit = 900s;
-/// The maximum number of script commands that are added to the timeline, which is kept in memory. Failure
-/// messages still name later commands.
-constexpr int kMaxTimelineSteps = 10000;
 
 /// Takes from the topology that a script names what the script's other settings leave open.
 void inherit_from_own_topology(CaseSpec& spec) {
@@ -82,42 +77,6 @@ fs::path case_file_of_bug(const fs::path& dir) {
   for (const char* name : {kScriptName, "case.cc", "repro.c", "repro.syz"})
     if (fs::exists(dir / name, ignored)) return is_case_file(name) ? dir / name : fs::path();
   return {};
-}
-
-/// Returns the nodes that died after this position in the timeline.
-std::set<int> nodes_dead_since(Lab& lab, size_t since) {
-  std::set<int> out;
-  for (const Event& death :
-       lab.events().since(since, [](const Event& e) { return e.is(event_type::kNodeDied); }))
-    out.insert(death.node);
-  return out;
-}
-
-void run_script(Lab& lab) {
-  const fs::path script = lab.spec().file;
-  const ScriptHeader header = read_header(script, parse_script(read_user_text_file(script)));
-  for (const Finding& warning : header.warnings) lab.record().warn(warning);
-  const LabControl control(lab.cluster().plan().runtime_dir, lab);
-  const size_t begin = lab.events().position();
-  int steps = 0;
-  ScriptRun run({.script = script,
-                 .log_dir = lab.cluster().plan().log_dir,
-                 .program = fs::read_symlink("/proc/self/exe"),
-                 .lab_id = current_lab_id(),
-                 .nodes = lab.cluster().size(),
-                 .on_step = [&](const std::string& step) {
-                   if (steps == kMaxTimelineSteps) return lab.record().set_step(step);
-                   ++steps;
-                   lab.step(step);
-                 }});
-  lab.wait_until(script.filename().native() + " to end",
-                 lab.spec().time_limit.value_or(kDefaultScriptTimeLimit), [&] {
-                   const bool ended = run.poll();
-                   return PredicateResult{ended, lab.record().step()};
-                 });
-  if (const std::optional<Finding> failure = run.failure(nodes_dead_since(lab, begin)))
-    lab.record().fail(FailureClass::expectation, *failure);
-  for (const Finding& warning : run.warnings()) lab.record().warn(warning);
 }
 
 }  // namespace

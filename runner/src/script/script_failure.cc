@@ -10,6 +10,7 @@
 #include "base/shell_words.h"
 #include "base/strings.h"
 #include "base/valid_text.h"
+#include "bash/missing_programs.h"
 
 namespace o2lab {
 
@@ -86,6 +87,10 @@ std::string describe_command_outcome(const ScriptFailure::Details& details, cons
                      where, to_truncated_line(joined_lines(details.argument, " / "), 120));
 }
 
+bool is_missing_program(int exit_status, const std::string& output, const std::string& command) {
+  return exit_status == kExitCodeNotFound && !is_missing_from_volume(output, command);
+}
+
 std::string output_line_or_placeholder(const std::string& line) {
   return line.empty() ? "it printed nothing" : line;
 }
@@ -113,7 +118,8 @@ Finding describe_failure(const ScriptSource& script, const ScriptFailure& failur
       script.file, failure.line,
       fmt::format("{}{} {}{}", failure.in_exit_trap && failure.ended_script ? "EXIT trap: " : "",
                   abbreviate_command(command), describe_command_outcome(details, output), advice));
-  finding.kind = FindingKind::check;
+  finding.kind = is_missing_program(details.code, output, command) ? FindingKind::setup : FindingKind::check;
+  finding.at = failure.at;
   finding.expected = details.check == "expect"   ? details.argument
                      : details.check == "refuse" ? "failure"
                                                  : "success";
@@ -139,7 +145,7 @@ Finding describe_exit(const ScriptSource& script, const ExitStatus& status, cons
                                               : "";
   Finding finding = finding_at_line(script.file, in_function ? end.function_call_line : last.line,
                                     ended + where + (output.empty() ? "" : ": " + output));
-  finding.kind = FindingKind::check;
+  finding.kind = is_missing_program(status.code, output, last.text) ? FindingKind::setup : FindingKind::check;
   finding.expected = "success";
   finding.seen = output.empty() ? status.text() : output;
   finding.legacy_text = fmt::format("{}: {}", ended, output_line_or_placeholder(end.last_log_line));

@@ -66,14 +66,16 @@ const Setting* find_similar_setting(const std::string& key) {
 }
 
 /// Removes a remark after `#` or in parentheses. Quoted text has no remarks, and parentheses may also belong
-/// to a path or to the output of mount(8).
+/// to a path or to the output of mount(8). A `#` may be a pasted prompt.
 std::string value_without_remark(const std::string& text) {
-  static const Pattern part_of_value(R"(^\((r[wo][,)]|[^)]*\)(/|\.\w)))");
-  bool is_quoted = false;
-  for (size_t i = 0; i < text.size(); ++i) {
-    if (text[i] == '"') is_quoted = !is_quoted;
-    if (is_quoted || (i > 0 && text[i - 1] != ' ' && text[i - 1] != '\t')) continue;
-    if (text[i] == '#' || (text[i] == '(' && !part_of_value.find_first(text.substr(i, 200))))
+  static const Pattern part_of_value(R"(^(\(r[wo][,)]|\([^)]*\)(/|\.\w)|# (mkfs\S*|mount) +[-/]))");
+  char quote = 0;
+  for (size_t i = 1; i < text.size(); ++i) {
+    const char before = text[i - 1];
+    if ((before == '"' || before == '\'') && (quote == 0 || quote == before))
+      quote = quote == 0 ? before : '\0';
+    if (quote == 0 && (before == ' ' || before == '\t') && (text[i] == '#' || text[i] == '(') &&
+        !part_of_value.find_first(text.substr(i, 200)))
       return trimmed(text.substr(0, i));
   }
   return text;
@@ -101,7 +103,7 @@ std::optional<SettingLine> parse_setting_line(std::string comment) {
 
 /// True for a line such as "Packages: none".
 bool asks_for_nothing(const SettingLine& line) {
-  static const Pattern nothing(R"(((-|n/a|no|none|defaults?)([ .].*)?)?)");
+  static const Pattern nothing(R"(((-|n/a|no|none)\.?( .*)?|default\.?( .*)?|defaults\.?|[(#] ?none.*)?)");
   return line.row->spelling == Setting::Spelling::exact &&
          nothing.match_whole(lower_case(line.value.text.substr(0, 200))).has_value();
 }

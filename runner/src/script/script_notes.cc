@@ -4,7 +4,9 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/strings.h"
 #include "base/valid_text.h"
+#include "bash/missing_programs.h"
 #include "worker/node_exec.h"
 
 namespace o2lab {
@@ -68,6 +70,10 @@ void ScriptFailureRecords::add(std::string_view line) {
   if (fields.size() >= 9 && fields[0] == "failed") parse_command_failed_record(fields);
   if (fields.size() >= 6 && fields[0] == "ended") parse_command_ended_record(fields);
   if (fields.size() >= 4 && fields[0] == "ending" && !end_) parse_script_exit_record(fields);
+  if (fields.size() >= 5 && fields[0] == "missing")
+    note_ignored_missing_program(parse_number_or_zero(fields[1]), fields[2],
+                                 last_log_line(log_, parse_number_or_zero<uint64_t>(fields[4]),
+                                               parse_number_or_zero<uint64_t>(fields[3])));
   if (fields.size() >= 3 && fields[0] == "exit") {
     exit_call_line_ = parse_number_or_zero(fields[1]);
     function_that_called_exit_ = fields[2];
@@ -82,6 +88,21 @@ void ScriptFailureRecords::add(std::string_view line) {
   if (fields.size() >= 4 && fields[0] == "waited")
     std::erase_if(failures_,
                   [&](const ScriptFailure& job) { return job.process == parse_number_or_zero(fields[3]); });
+}
+
+void ScriptFailureRecords::note_ignored_missing_program(int line, const std::string& command,
+                                                        std::string output) {
+  const auto is_tested = [](const ScriptSyntax::Match& match) {
+    // `wait` uses the same status for a job that no longer exists.
+    return match.pipeline->exit_status_is_read || match.pipeline->stages[match.stage].name == "wait";
+  };
+  if (ignored_missing_program_ || end_ || std::ranges::any_of(syntax_.find_command(line, command), is_tested))
+    return;
+  ScriptFailure& failure = ignored_missing_program_.emplace();
+  failure.line = line;
+  failure.exit_status = kExitCodeNotFound;
+  failure.command = command;
+  failure.output = std::move(output);
 }
 
 /// Parses a record of type "ending", which lab/steps.bash writes when the script exits. Its fields are the
@@ -164,8 +185,8 @@ ScriptFailureRecords::Severity ScriptFailureRecords::severity_in_command_substit
 }
 
 /// Parses a record of type "ended", which lab/steps.bash writes after a command. Its fields are: line, `$?`
-/// before the next command, process ID, command, and the line of the next command. If that line is 0, the
-/// command recorded its own exit status, before any `!` was applied.
+/// before the next command, process ID, command, the line of the next command, and the offsets of the output.
+/// If that line is 0, the command recorded its own exit status, before any `!` was applied.
 void ScriptFailureRecords::parse_command_ended_record(const std::vector<std::string>& fields) {
   const std::vector<ScriptSyntax::Match> matches =
       syntax_.find_command(parse_number_or_zero(fields[1]), fields[4]);
@@ -184,9 +205,15 @@ void ScriptFailureRecords::parse_command_ended_record(const std::vector<std::str
     return parse_number_or_zero(fields[2]) != 0 ||
            (next_last_line != 0 && parse_number_or_zero(fields[5]) > next_last_line);
   };
-  if (!matches.empty() && std::ranges::all_of(matches, has_failed))
-    unchecked_failures_by_position_.emplace(matches.front().pipeline->unchecked_and_list->start,
-                                            matches.front().pipeline);
+  if (matches.empty() || !std::ranges::all_of(matches, has_failed)) return;
+  // In dash, the tests `command -v` and `type` have this status too.
+  if (parse_number_or_zero(fields[2]) == kExitCodeNotFound && fields.size() >= 8 &&
+      !contains(fields[4], "command -v") && !contains(fields[4], "type "))
+    note_ignored_missing_program(parse_number_or_zero(fields[1]), fields[4],
+                                 last_log_line(log_, parse_number_or_zero<uint64_t>(fields[7]),
+                                               parse_number_or_zero<uint64_t>(fields[6])));
+  unchecked_failures_by_position_.emplace(matches.front().pipeline->unchecked_and_list->start,
+                                          matches.front().pipeline);
 }
 
 std::optional<ScriptFailure> ScriptFailureRecords::failure(bool script_succeeded,

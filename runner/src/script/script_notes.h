@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/clock.h"
 #include "bash/script_syntax.h"
 #include "script/capped_file.h"
 
@@ -33,6 +34,7 @@ struct ScriptFailure {
   int line = 0;
   int exit_status = 0;
   pid_t process = 0;
+  TimePoint at = Clock::now();       ///< when the record of the failure was read
   std::string command;               ///< the value of BASH_COMMAND; empty if unknown
   std::string helper_function_name;  ///< the shell function that failed, such as "node1", "nodes" or "expect"
   std::string output;                ///< the end of the output that was printed while the command ran
@@ -78,6 +80,8 @@ class ScriptFailureRecords {
   const std::map<int, std::vector<std::string>>& partly_met_expects_by_line() const {
     return partly_met_expects_by_line_;
   }
+  /// Returns the first command that was not found, if bash went on and the script did not test its status.
+  const std::optional<ScriptFailure>& ignored_missing_program() const { return ignored_missing_program_; }
   /// Returns how the script ended. The result is empty if bash ran no EXIT trap, as after `exec` or SIGKILL.
   const std::optional<ScriptEnd>& end() const { return end_; }
   /// Returns each command `a` that failed in a list `a && b` whose exit status the script never checks, in
@@ -88,6 +92,7 @@ class ScriptFailureRecords {
   void parse_command_failed_record(const std::vector<std::string>& fields);
   void parse_command_ended_record(const std::vector<std::string>& fields);
   void parse_script_exit_record(const std::vector<std::string>& fields);
+  void note_ignored_missing_program(int line, const std::string& command, std::string output);
   enum class Severity { none, warning, error };
   Severity severity_in_command_substitution(const ScriptFailure& failure,
                                             const std::vector<std::string>& statuses) const;
@@ -98,6 +103,7 @@ class ScriptFailureRecords {
   std::vector<ScriptFailure> failures_;
   std::map<int, std::vector<std::string>> partly_met_expects_by_line_;
   std::optional<ScriptEnd> end_;
+  std::optional<ScriptFailure> ignored_missing_program_;
   std::string function_that_called_exit_;
   int exit_call_line_ = 0;
   /// The commands `a` that failed in an unchecked list `a && b`, by the offset of the list in the script.

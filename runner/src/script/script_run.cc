@@ -9,6 +9,7 @@
 #include "base/paths.h"
 #include "base/user_text.h"
 #include "base/valid_text.h"
+#include "worker/script_link.h"
 
 namespace o2lab {
 
@@ -77,6 +78,8 @@ Process ScriptRun::start() const {
                                  {"O2LAB_ROOT", repository_root().native()},
                                  {"O2LAB_LAB", options_.lab_id},
                                  {"O2LAB_NODES", std::to_string(options_.nodes)},
+                                 {kScriptSocketVariable, options_.monitor_socket.native()},
+                                 {"O2LAB_SCRIPT_CLOCK", options_.uses_lab_clock ? "auto" : "real"},
                                  {"O2LAB_TMP", scratch_.path().native()},
                                  {"O2LAB_TRACE", (dir / kScriptTrace).native()},
                                  {"O2LAB_NOTES", (dir / kFailureRecordsFileName).native()},
@@ -134,6 +137,11 @@ std::optional<Finding> ScriptRun::failure(const std::set<int>& dead_nodes) const
                         : describe_exit(source_, {.code = end->exit_status}, last_traced_command_, *end);
   out.legacy_text = with_exit_trap.legacy_text;
   return out;
+}
+
+std::optional<Finding> ScriptRun::ignored_missing_program() const {
+  const std::optional<ScriptFailure>& skipped = failure_records_.ignored_missing_program();
+  return skipped ? std::optional(describe_failure(source_, *skipped, last_traced_command_)) : std::nullopt;
 }
 
 std::vector<Finding> ScriptRun::warnings() const {

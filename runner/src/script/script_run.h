@@ -30,6 +30,8 @@ class ScriptRun {
     std::string lab_id;
     int nodes = 0;
     std::function<void(const std::string&)> on_step;  ///< called with "line 12: node1 sync" for each command
+    fs::path monitor_socket = {};                     ///< ScriptMonitor::socket()
+    bool uses_lab_clock = false;                      ///< `sleep` and `wait_until` count lab time
   };
 
   /// Starts the script.
@@ -41,11 +43,15 @@ class ScriptRun {
 
   /// Reads what the script has written since the last call. Returns true once it has ended.
   bool poll();
+  bool is_in_exit_trap() const { return in_exit_trap_; }
+  pid_t pid() const { return process_.pid(); }
   const ScriptSource& source() const { return source_; }
 
   // Call the following methods only after the script has ended.
   /// Returns the finding that fails the case, if any. For `dead_nodes`, see ScriptFailureRecords::failure().
   std::optional<Finding> failure(const std::set<int>& dead_nodes) const;
+  /// See ScriptFailureRecords::ignored_missing_program().
+  std::optional<Finding> ignored_missing_program() const;
   std::vector<Finding> warnings() const;
 
  private:

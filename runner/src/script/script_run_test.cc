@@ -56,7 +56,8 @@ class ScriptRunTest : public testing::Test {
             return PredicateResult{bash.poll(), ""};
           },
           10ms);
-      out.failure = bash.failure(dead_nodes);
+      out.failure = bash.ignored_missing_program();
+      if (!out.failure) out.failure = bash.failure(dead_nodes);
       for (const Finding& warning : bash.warnings()) out.warnings.push_back(warning.text);
     }
     out.log = read_file(logs_.path() / "steps.log");
@@ -66,6 +67,24 @@ class ScriptRunTest : public testing::Test {
   const TemporaryDir dir_{testing::TempDir()}, logs_{testing::TempDir()};
   const fs::path script_ = dir_.path() / "a.sh";
 };
+
+TEST_F(ScriptRunTest, MissingProgramIsAFailureOfTheSetUp) {
+  for (const std::string text :
+       {"node1 nosuch", "nosuch", "refuse node1 nosuch", "expect a nodes nosuch", "node1 nosuch & wait",
+        "node1 nosuch && node1 sync", "set +e\nnode1 nosuch\nfalse", "set +e\nnosuch"}) {
+    const Ended ended = run(text + "\ntrue");
+    EXPECT_EQ(ended.failure.value_or(Finding{}).kind, FindingKind::setup) << text << ": " << ended.text();
+  }
+  for (const std::string text :
+       {"node1 nosuch || true", "if nosuch; then :; fi", "set +e\nnode1 nosuch\necho $?"})
+    EXPECT_EQ(run(text).text(), "passed") << text;
+  EXPECT_EQ(run("node1 /mnt/lost-program").failure.value().kind, FindingKind::check);
+}
+
+TEST_F(ScriptRunTest, FailureIsDatedAtTheEndOfItsCommand) {
+  const TimePoint start = Clock::now();
+  EXPECT_GE(run("expect new node1 'sleep 0.3; echo old'").failure.value().at.value() - start, 300ms);
+}
 
 TEST_F(ScriptRunTest, FailureCountsAlthoughBashContinued) {
   for (const std::string text : {

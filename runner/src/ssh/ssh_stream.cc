@@ -25,7 +25,8 @@ SshStream::SshStream(SshTarget target, std::string command, SshChannel::Sink sin
   if (!wakeup_fd_) fail_errno("eventfd");
 }
 
-CommandResult SshStream::run(Duration connect_timeout, std::optional<Duration> limit, const StopFd& gone) {
+CommandResult SshStream::run(Duration connect_timeout, std::optional<Duration> limit, const StopFd& gone,
+                             const std::function<void()>& on_start) {
   struct MarkFinished {
     ~MarkFinished() {
       const std::lock_guard lock(stream.mutex_);
@@ -39,6 +40,7 @@ CommandResult SshStream::run(Duration connect_timeout, std::optional<Duration> l
   SshSession session(target_, connected, gone);
   SshChannel channel(session, command_, connected, output_sink_);
   try {
+    if (on_start) on_start();
     return pump_until_exit(session, channel, limit);
   } catch (const std::exception&) {
     channel.terminate_command(kStreamStopTimeout);

@@ -23,8 +23,10 @@ class SshStream {
 
   /// Connects within `connect_timeout` and returns when the command has ended. `out` and `err` of the result
   /// are empty. Throws ErrorKind::timeout after `limit`, ErrorKind::node_gone if the node dies, and
-  /// ErrorKind::infra if the connection is lost. On any exception the command gets SIGTERM.
-  CommandResult run(Duration connect_timeout, std::optional<Duration> limit, const StopFd& gone);
+  /// ErrorKind::infra if the connection is lost. On any exception the command gets SIGTERM. `on_start` is
+  /// called when the node has accepted the command.
+  CommandResult run(Duration connect_timeout, std::optional<Duration> limit, const StopFd& gone,
+                    const std::function<void()>& on_start = {});
 
   /// Queues bytes for stdin; waits while 1 MiB or more is queued. Returns false when run() has ended.
   bool write_stdin(std::string_view bytes);

@@ -126,8 +126,9 @@ void ClusterStack::run(const StackStep& step, const std::vector<Node*>& nodes) {
     if (step.refusal.empty()) {
       node.sh(script, step.limit);
     } else if (const CommandResult result = node.run(script, step.limit); !result.ok()) {
-      fail(ErrorKind::check, "{}: {}: {}", node.name(), step.refusal,
-           result.err.empty() ? result.status_text() : first_line(result.err));
+      // Without options of the user, only the kernel can have made mkfs fail.
+      fail(parts_.cluster.topology().format.empty() ? ErrorKind::check : ErrorKind::input, "{}: {}: {}",
+           node.name(), step.refusal, result.err.empty() ? result.status_text() : first_line(result.err));
     }
   });
   if (step.settle != nullptr) step.settle(parts_, nodes);

@@ -6,18 +6,21 @@
 #include <algorithm>
 #include <cctype>
 #include <set>
+#include <thread>
 
 #include "base/installed.h"
 #include "base/signals.h"
 #include "base/user_text.h"
 #include "caseapi/lab.h"
 #include "caseapi/servers.h"
+#include "caseapi/settings.h"
 #include "cluster/node_requirements.h"
 #include "judge/audit.h"
 #include "judge/case_skip.h"
 #include "judge/clock_lag.h"
 #include "judge/failure_signature.h"
 #include "judge/lock_state.h"
+#include "judge/setup_failure.h"
 #include "report/message_chart.h"
 #include "reproducer/reproducer_file.h"
 #include "reproducer/reproducer_watch.h"
@@ -78,6 +81,20 @@ std::string no_audit_reason(const CaseSpec& spec) {
   return spec.umount ? "" : "the case does not unmount its volumes";
 }
 
+/// Returns whether an error before the body of the case says nothing about the kernel. The plain set-up of a
+/// C++ case is known to work, so it fails on a kernel that cannot mount. A script has not reached its steps
+/// then.
+bool is_error_of_setup(const Error& error, const CaseSpec& spec, const Topology& topology) {
+  if (error.kind() != ErrorKind::check && error.kind() != ErrorKind::timeout)
+    return error.kind() == ErrorKind::input;
+  const auto changes_volume = [](const SettingValue& value) {
+    const char* key = find_setting(value.name)->toml_key;
+    return key != nullptr && std::string_view(key).starts_with("disk.");
+  };
+  return is_case_file(spec.file) || std::ranges::any_of(spec.settings, changes_volume) ||
+         topology.requirements.mount != spec.requirements.mount;
+}
+
 void warn_of_ineffective_requirements(const CaseSpec& spec, Cluster& cluster, CaseRecord& record) {
   for (const std::string& warning : requirement_warnings(cluster)) record.warn({warning});
   const std::string options = cluster.topology().requirements.mount_options();
@@ -107,7 +124,9 @@ LiveCluster::ReportFilter reports_ignored_by(const CaseSpec& spec, CaseRecord& r
 CaseAttempt::CaseAttempt(LabContext& lab, LiveCluster& live, CaseEvidence& evidence, CaseBundle& bundle,
                          ClusterSource& source)
     : lab_(lab), live_cluster_(live), evidence_(evidence), bundle_(bundle), cluster_source_(source) {
-  lab_.hub().on_before_release([this] {
+  lab_.hub().on_before_release([this, case_thread = std::this_thread::get_id()] {
+    if (std::uncaught_exceptions() > 0 && std::this_thread::get_id() == case_thread && !thrown_at_)
+      thrown_at_ = Clock::now();
     if (std::uncaught_exceptions() > 0 || evidence_.record.failed()) save_failure_state();
   });
 }
@@ -148,7 +167,7 @@ void CaseAttempt::run_and_record_errors(const std::function<void()>& work) {
   try {
     work();
   } catch (const Error& error) {
-    lab_.record_error(error, evidence_.record);
+    lab_.record_error(error, evidence_.record, std::exchange(thrown_at_, {}));
   } catch (const std::exception& error) {
     evidence_.record.fail(FailureClass::infra, error.what());
   }
@@ -176,7 +195,12 @@ CaseResult CaseAttempt::run(const RegisteredCase& test_case, const fs::path& cas
     for (const auto& [node, name] : result.kernels) others[node] = &lab_.kernel(name);
     result.kernel_description = describe(lab_.kernel(result.flavour), others);
     if (!ready) return;
-    result.checkpoint = cluster_source_.bring_up(spec, case_dir, seed);
+    try {
+      result.checkpoint = cluster_source_.bring_up(spec, case_dir, seed);
+    } catch (const Error& error) {
+      if (evidence_.record.failed() || lab_.interrupted() || !is_error_of_setup(error, spec, topology)) throw;
+      return evidence_.record.fail(FailureClass::infra, setup_finding(error));
+    }
     brought_up = true;
     warn_of_ineffective_requirements(spec, live_cluster_.cluster(), evidence_.record);
     Lab lab(spec, live_cluster_.cluster(), live_cluster_.o2cb(), lab_.hub(), lab_.events(), evidence_.oracle,
@@ -237,6 +261,7 @@ bool CaseAttempt::audit_failed_case(const CaseSpec& spec, AuditContext& context,
     if (std::string reason = no_audit_reason(spec); !reason.empty()) return reason;
     CaseResult so_far;
     context.record.copy_to(so_far);
+    if (is_setup_failure(so_far)) return "the set-up of the case failed";
     if (so_far.failure == FailureClass::infra) return "an infrastructure error occurred";
     if (!brought_up || !live_cluster_.is_up()) return "the nodes were never brought up";
     return lab_.options().keep_failed_nodes ? "--keep leaves the nodes untouched for inspection" : "";
@@ -304,11 +329,18 @@ void CaseAttempt::decide_verdict(const CaseSpec& spec, const fs::path& case_dir,
                                  const std::map<int, HeartbeatRegion>& regions,
                                  const std::string& skip_reason, CaseResult& result) {
   CaseRecord& record = evidence_.record;
-  for (const Finding& violation : evidence_.oracle.verdict()) record.fail(FailureClass::kernel, violation);
+  record.copy_to(result);
+  // The steps that should have caused the expected events have not run.
+  const bool ignores_expectations = is_setup_failure(result);
+  for (const Finding& violation : evidence_.oracle.verdict())
+    if (!ignores_expectations || violation.kind != FindingKind::missing_death)
+      record.fail(FailureClass::kernel, violation);
   AuditContext context = audit_context(spec, case_dir);
   context.heartbeat_regions = regions;
   if (!record.was_interrupted()) run_and_record_errors([&] { run_audits(context, Audit::When::ended); });
-  for (const Finding& missing : record.unmet_expectations()) record.fail(FailureClass::expectation, missing);
+  if (!ignores_expectations)
+    for (const Finding& missing : record.unmet_expectations())
+      record.fail(FailureClass::expectation, missing);
   if (!record.failed())
     for (const Finding& lost : record.lost_lines()) record.fail(FailureClass::infra, lost);
   result.ended = Clock::now();

@@ -69,6 +69,8 @@ class CaseAttempt {
   Duration initial_clock_lag_{};    ///< the lab clock's lag when the attempt started
   std::mutex failure_state_mutex_;  ///< needed because the case body may use several threads
   fs::path failure_state_dir_;      ///< the case directory; cleared once save_failure_state() has run
+  /// When the body threw an error. Saving the state of the nodes delays its arrival by seconds.
+  std::optional<TimePoint> thrown_at_;
 };
 
 }  // namespace o2lab

@@ -8,6 +8,7 @@
 #include "base/paths.h"
 #include "caseapi/case_stacks.h"
 #include "caseapi/topology_file.h"
+#include "judge/finding_id.h"
 #include "kernel/custom_kernels.h"
 #include "stack/o2cb_script.h"
 #include "vm/libvirt_hypervisor.h"
@@ -224,12 +225,13 @@ void LabContext::check_free_disk_space() {
         run_dir_.native());
 }
 
-void LabContext::record_error(const Error& error, CaseRecord& record) {
+void LabContext::record_error(const Error& error, CaseRecord& record, std::optional<TimePoint> at) {
   if (stop_.raised()) record.mark_interrupted();
   // The case's record already has the kernel report or node death. The error from the wait that it aborted
   // would only repeat it.
   if (error.kind() == ErrorKind::kernel && record.failed()) return;
-  record.fail(failure_class_of_error(error), error.what());
+  const FailureClass failure = failure_class_of_error(error);
+  record.fail(failure, Finding{.text = error.what(), .kind = default_finding_kind(failure), .at = at});
   if (error.kind() == ErrorKind::environment) unusable_reason_ = error.what();
 }
 

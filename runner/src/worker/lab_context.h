@@ -91,7 +91,7 @@ class LabContext {
   /// not be blamed on the kernel.
   void check_free_disk_space();
   /// Adds an error to the record of the running case. An error of ErrorKind::environment also ends the run.
-  void record_error(const Error& error, CaseRecord& record);
+  void record_error(const Error& error, CaseRecord& record, std::optional<TimePoint> at = {});
 
  private:
   /// Replaces the kernels and the image of the plan by builds with the required modules and packages.

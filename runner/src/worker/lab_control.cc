@@ -9,10 +9,12 @@
 #include "base/clock_stop.h"
 #include "base/error.h"
 #include "base/installed.h"
+#include "base/lab_clock.h"
 #include "base/strings.h"
 #include "base/valid_text.h"
 #include "fuzz/replay.h"
 #include "worker/json_lines.h"
+#include "worker/script_link.h"
 #include "worker/sweep_requests.h"
 
 namespace o2lab {
@@ -41,6 +43,8 @@ nlohmann::json reply_of_lab(const fs::path& runtime_dir, const nlohmann::json& r
   const UniqueFd socket = connect_unix(runtime_dir / kControlSocketName);
   JsonLines lines(socket.get());
   lines.send(request);
+  const ScriptLink script;
+  script.send({{"request", true}});
   pollfd replied{socket.get(), POLLIN, 0};
   if (limit && ::poll(&replied, 1, static_cast<int>(*limit / 1ms)) == 0)
     fail(ErrorKind::timeout, "the lab is busy with a fault command");
@@ -91,6 +95,7 @@ void LabControl::serve() {
 }
 
 nlohmann::json LabControl::handle_request(const nlohmann::json& request) {
+  const BusyScope at_work;
   try {
     if (before_request_) before_request_();
     const UserInvocation caller{request.value("program", "o2lab"), request.value("lab", "")};

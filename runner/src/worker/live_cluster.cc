@@ -188,7 +188,12 @@ std::vector<SbdMessage> LiveCluster::sbd_messages_so_far(const fs::path& dir, in
 
 bool LiveCluster::record_node_death(const NodeGone& gone, TimePoint since,
                                     const std::function<std::vector<SbdMessage>()>& messages) {
-  const Death death = messages ? classify_node_death(gone, since, messages) : classify_node_death(gone);
+  Death death = messages ? classify_node_death(gone, since, messages) : classify_node_death(gone);
+  name_fence_requester(death, lab_.events().since(0, [&](const Event& e) {
+    return e.node == gone.node && e.at >= since &&
+           (e.is(event_type::kPowerRequested) || e.is(event_type::kPowerRequestCompleted) ||
+            e.is(event_type::kPowerCut));
+  }));
   evidence_.oracle.death(death);
   lab_.events().add(Event{
       death.at, death.node, "judge", "death", {{"cause", name_of(death.cause)}, {"detail", death.detail}}});

@@ -28,6 +28,17 @@ Cause cause_named(const std::string& name) {
       name);
 }
 
+/// Without --by, the bound is the latest time that the timeouts of the cluster allow.
+Window window_of_expected_death(const Lab& lab, const FaultRequest& request) {
+  if (request.by) return within(*request.by);
+  constexpr Duration kTimeToCauseDeath = 10s;  // for the commands that follow the declaration
+  const Cause cause = cause_named(request.cause);
+  const StackBounds bounds = lab.stack().bounds();
+  if (cause == Cause::quorum) return within(bounds.cut_off_latest + kTimeToCauseDeath);
+  if (cause == Cause::disk_timeout) return within(lab.topology().write_timeout_latest() + kTimeToCauseDeath);
+  return within(std::max(bounds.cut_off_latest, bounds.dead_latest) + kDeathTimeout);
+}
+
 void require_known_audit_name(const std::string& name) {
   std::vector<std::string> names;
   for (const Audit& audit : all_audits()) names.emplace_back(audit.name);
@@ -62,7 +73,7 @@ void ManualFaults::inject_one_shot_fault(const FaultRequest& request, Node& node
     expecting(Cause::guest_power_off, &Lab::power_down);
   } else if (request.name == "expect-death") {
     [[maybe_unused]] const auto death =
-        lab_.expect_fence(node, cause_named(request.cause), within(*request.by));
+        lab_.expect_fence(node, cause_named(request.cause), window_of_expected_death(lab_, request));
   }
 }
 
@@ -193,7 +204,7 @@ std::string ManualFaults::inject_fault(const FaultRequest& request, const UserIn
   }
   if (request.one_of) {
     lab_.expect_fence_of_one({request.nodes.begin(), request.nodes.end()}, cause_named(request.cause),
-                             within(*request.by));
+                             window_of_expected_death(lab_, request));
     return text_of(request);
   }
   if (!kind.has_duration) {
@@ -212,7 +223,10 @@ std::string ManualFaults::inject_fault(const FaultRequest& request, const UserIn
   }
   std::vector<Undo> undo = inject_until_healed(request, kind);
   active_faults_.push_back({++last_fault_number_, request, std::move(undo), {}});
-  if (request.duration) active_faults_.back().until = Clock::now() + *request.duration;
+  if (ActiveFault& fault = active_faults_.back(); request.duration) {
+    fault.until = Clock::now() + *request.duration;
+    fault.clock_deadline = std::make_unique<ClockDeadline>(*fault.until);
+  }
   return status_line(active_faults_.back(), caller);
 }
 

@@ -5,6 +5,7 @@
 #include <list>
 #include <mutex>
 
+#include "base/clock_deadline.h"
 #include "caseapi/lab.h"
 #include "caseapi/triggers.h"
 #include "fault/fault_request.h"
@@ -46,6 +47,7 @@ class ManualFaults {
     std::vector<Undo> undo;
     std::optional<TimePoint> until;
     std::optional<TriggeredFault> triggered = {};
+    std::unique_ptr<ClockDeadline> clock_deadline = {};  ///< keeps the clock from skipping past `until`
   };
   std::vector<Undo> inject_until_healed(const FaultRequest& request, const FaultKind& kind);
   std::string arm_trigger(const FaultRequest& request, const UserInvocation& caller);

@@ -15,7 +15,9 @@
 
 #include "base/error.h"
 #include "base/shell_words.h"
+#include "bash/missing_programs.h"
 #include "ssh/ssh_stream.h"
+#include "worker/script_link.h"
 
 namespace o2lab {
 
@@ -68,13 +70,49 @@ int exit_code_of_command(const CommandResult& result) {
   return kExitCodeNoConnection;
 }
 
+/// The start of stdin, which the main thread reads while the threads of the nodes run.
+class InputSample {
+ public:
+  void add(std::string_view bytes) {
+    const std::lock_guard lock(mutex_);
+    text_ += bytes.substr(0, kMaxBytes - text_.size());
+  }
+  std::string text() {
+    const std::lock_guard lock(mutex_);
+    return text_;
+  }
+
+ private:
+  static constexpr size_t kMaxBytes = 65536;
+  std::mutex mutex_;
+  std::string text_;
+};
+
+/// Reports the missing programs of a command that has ended with `code`. Returns the exit code for the
+/// script.
+int report_missing_programs(const std::vector<MissingProgramScanner::Program>& programs, int code,
+                            const std::string& node, const std::string& command, const ScriptLink& link) {
+  int result = code;
+  for (const MissingProgramScanner::Program& program : programs) {
+    link.send({{"missing", program.name},
+               {"handled", program.is_handled},
+               {"ignored", !program.is_handled && code != kExitCodeNotFound}});
+    if (program.is_handled ||
+        (code != 0 && is_missing_from_volume(": " + missing_program_text(program.name), command)))
+      continue;
+    result = kExitCodeNotFound;
+    std::fputs(fmt::format("{}: {}\n", node, missing_program_text(program.name)).c_str(), stderr);
+  }
+  return result;
+}
+
 int run_on_one_node(SshStream& stream, NodeOutputPrinter& output, const NodeCommand& request,
-                    const StopFd& gone) {
+                    const StopFd& gone, const std::function<void()>& on_start) {
   int status = kExitCodeNoConnection;
   std::string message;
   try {
     const Duration to_connect = std::min(request.limit.value_or(kSshConnectTimeout), kSshConnectTimeout);
-    status = exit_code_of_command(stream.run(to_connect, request.limit, gone));
+    status = exit_code_of_command(stream.run(to_connect, request.limit, gone, on_start));
   } catch (const Error& error) {
     message = error.what();
     if (error.kind() == ErrorKind::timeout && request.limit) status = kExitCodeTimedOut;
@@ -106,7 +144,8 @@ bool may_read_stdin() {
 
 /// Forwards stdin to the nodes until end of file, or until `finished` is raised because all commands have
 /// exited.
-void forward_stdin(std::vector<std::unique_ptr<SshStream>>& streams, const StopFd& finished) {
+void forward_stdin(std::vector<std::unique_ptr<SshStream>>& streams, const StopFd& finished,
+                   InputSample& sample) {
   std::array<char, 32768> buffer{};
   for (;;) {
     std::array<pollfd, 2> ready{{{STDIN_FILENO, POLLIN, 0}, {finished.get(), POLLIN, 0}}};
@@ -116,6 +155,7 @@ void forward_stdin(std::vector<std::unique_ptr<SshStream>>& streams, const StopF
     const ssize_t n = ::read(STDIN_FILENO, buffer.data(), buffer.size());
     if (n < 0 && (errno == EINTR || errno == EAGAIN)) continue;
     if (n <= 0) return;
+    sample.add({buffer.data(), static_cast<size_t>(n)});
     for (const auto& stream : streams) stream->write_stdin({buffer.data(), static_cast<size_t>(n)});
   }
 }
@@ -143,13 +183,21 @@ std::map<int, int> exec_on_nodes(const NodeCommand& request, const StopFd& gone)
   std::mutex output_mutex;
   std::vector<std::unique_ptr<SshStream>> streams;
   std::vector<NodeOutputPrinter> outputs;
+  std::vector<ScriptLink> links(request.nodes.size());
+  std::vector<MissingProgramScanner> scanners(request.nodes.size());
+  InputSample input;
   outputs.reserve(request.nodes.size());
   for (const SshTarget& node : request.nodes) {
     NodeOutputPrinter& output = outputs.emplace_back(
         node.node, request.nodes.size() > 1 || request.always_prefix_node_name ? &output_mutex : nullptr);
+    const bool is_in_script = links[streams.size()].is_connected();
+    MissingProgramScanner& scanner = scanners[streams.size()];
     streams.push_back(std::make_unique<SshStream>(
-        node, command_with_timeout(request),
-        [&output](std::string_view bytes, bool is_error) { output.pass(bytes, is_error); }));
+        node, (is_in_script ? missing_program_check(request.command) : "") + command_with_timeout(request),
+        [&output, &scanner, is_in_script](std::string_view bytes, bool is_error) {
+          if (is_in_script) scanner.add_output(bytes, is_error);
+          output.pass(bytes, is_error);
+        }));
   }
   std::map<int, int> codes;
   for (const SshTarget& node : request.nodes) codes[node.number] = kExitCodeNoConnection;
@@ -158,10 +206,18 @@ std::map<int, int> exec_on_nodes(const NodeCommand& request, const StopFd& gone)
   std::vector<std::jthread> threads;
   for (size_t i = 0; i < streams.size(); ++i)
     threads.emplace_back([&, i] {
-      codes.at(request.nodes[i].number) = run_on_one_node(*streams[i], outputs[i], request, gone);
+      const SshTarget& node = request.nodes[i];
+      const ScriptLink link = std::move(links[i]);
+      int& code = codes.at(node.number);
+      code = run_on_one_node(*streams[i], outputs[i], request, gone, [&] {
+        link.send({{"node", node.number}, {"command", shorten(request.command)}});
+      });
+      code = report_missing_programs(scanners[i].missing_programs(request.command, input.text()), code,
+                                     node.node, request.command, link);
+      link.send({{"status", code}});
       if (--left == 0) finished.raise();
     });
-  if (request.forwards_stdin && may_read_stdin()) forward_stdin(streams, finished);
+  if (request.forwards_stdin && may_read_stdin()) forward_stdin(streams, finished, input);
   for (const auto& stream : streams) stream->end_input();
   threads.clear();  // joins the threads
   return codes;

@@ -29,7 +29,8 @@ struct NodeCommand {
 
 /// Runs the command on all nodes in parallel and prints their output as it arrives. With several nodes, each
 /// line starts with the node's name. Returns the exit code for each node number: the command's own code,
-/// kExitCodeTimedOut, or kExitCodeNoConnection if the node is unreachable or a signal killed the command.
+/// kExitCodeTimedOut, or kExitCodeNoConnection if the node is unreachable or a signal killed the command. In
+/// a script case, the code is 127 if the command has ignored a missing program.
 std::map<int, int> exec_on_nodes(const NodeCommand& request, const StopFd& gone);
 
 /// Splits a stream into lines and puts `prefix` before each.

@@ -17,6 +17,7 @@
 #include "judge/bug_effects.h"
 #include "judge/clock_lag.h"
 #include "judge/failure_signature.h"
+#include "judge/setup_failure.h"
 #include "kernel/kernel_ref.h"
 #include "worker/attempt.h"
 #include "worker/json_lines.h"
@@ -212,7 +213,7 @@ CaseResult Worker::run(const RegisteredCase& requested, const Trial& trial) {
     save_and_shrink_schedule(test_case, trial, case_dir, *schedule, result);
   const bool known =
       trial.known_red || (options.is_expected_failure && options.is_expected_failure(result, lab_.run_dir()));
-  if (result.failed() && !lab_.interrupted() && !known)
+  if (result.failed() && !lab_.interrupted() && !known && !is_refused_setup(result))
     write_case_bundle(test_case, case_dir, begun, ended, result);
   else
     bundle_.discard_collected_files();
@@ -229,7 +230,7 @@ std::string Worker::reason_to_retry_after_race(const CaseResult& result, std::ve
 }
 
 std::string Worker::reason_to_retry(const CaseResult& result, bool first) {
-  if (!can_continue()) return {};
+  if (!can_continue() || is_refused_setup(result)) return {};
   const ClockSpeed pace = lab_.clock() != nullptr ? lab_.clock()->clock_speed() : ClockSpeed();
   std::string doubt = clock_lag_reason(result, pace, clock_lag_);
   if (!doubt.empty()) {

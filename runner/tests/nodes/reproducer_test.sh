@@ -22,7 +22,7 @@ sed 's,^// Images: damaged,// Ready: booted,; s,"../../..,"'"$repository"',' "$p
 
 code=0
 lab run --kernel "${KERNEL:-debian}" --results "$tmp/results" --bundles 0 "$tmp/erofs.syz" "$tmp/undeclared.c" \
-  "$programs"/{no-device,idle,volume,wrong-result,refused,endless,silent-crash}.c \
+  "$programs"/{no-device,idle,volume,wrong-result,refused,endless,silent-crash,prints-and-hangs,injects-faults,gives-up}.c \
   "$repository/cases/bugs/bad-truncate-log-crashes/repro.c" >"$tmp/out" 2>&1 || code=$?
 sed 's/^/# /' "$tmp/out"
 run=$tmp/results/latest
@@ -43,7 +43,11 @@ check "the lab's own access to the volume does not count" verdict_is Idle skip "
 check 'a program that uses the volume passes' verdict_is Volume pass
 check 'an exit status fails the case' verdict_is WrongResult fail 'exit 3; its last line: '
 check 'an image that the kernel refuses passes with a warning' verdict_is Refused pass 'refused every mount'
-check "the exit status of syzkaller's programs is only a warning" verdict_is Refused pass 'ended with exit 1'
+check "the exit status of syzkaller's programs is then only a warning" verdict_is Refused pass 'ended with exit 1'
+check 'a program that gives up is skipped' verdict_is GivesUp skip 'gave up'
+check 'a program that needs fault injection is skipped' verdict_is InjectsFaults skip 'uses fault injection'
+check 'the output of a hung program is complete and in order' \
+  test "$(head -c 20 "$(case_dir "$run" Reproducer.PrintsAndHangs)/program.log")" = $'first 0\nsecond\nthird'
 check 'a program that reaches the time limit passes' verdict_is Endless pass 'was stopped after'
 check 'an error about its own image is only a warning' verdict_is Endless pass 'OCFS2: ERROR (device loop0)'
 check 'that error fails a program that declares no damaged images' verdict_is Undeclared fail 'OCFS2: ERROR (device loop0)'

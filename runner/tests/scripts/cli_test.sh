@@ -129,7 +129,7 @@ refused 'run: a suite without a command' 2 'the command is missing' run --suite 
 refused 'run: a suite and cases' 2 'cases cannot be combined with a suite' run "$any" --suite "$tmp/suite" -- true
 refused 'run: the root directory as a suite' 2 'a directory that contains only the suite' run --suite / -- true
 refused 'run: a suite without an image for its nodes' 3 'make image IMAGE=suite' run --suite "$tmp/suite" -- true
-refused 'run: a time limit without a suite' 2 '--timeout requires --suite' run --timeout 5 "$any"
+refused 'run: a time limit for a C++ case' 2 '--timeout: .* is not a script' run --timeout 5 "$any"
 refused 'fault: no lab' 2 'no lab runs' fault kill node1
 refused 'up: invalid --format' 2 'mkfs options may contain only' up --format 'x; reboot'
 refused 'new-bug: missing script' 2 'does not exist' new-bug x --from-script "$tmp/none.sh"
@@ -278,9 +278,9 @@ refused '--bundles -1' 2 '--bundles' run --bundles -1
 
 topology 'unknown key' 'cluster\.colour: unknown key' '/^name/a colour = "red"'
 topology 'unknown table' 'cloud: unknown table' 's,^.disk.$,[cloud]\n&,'
-topology 'out of range' 'heartbeat\.dead_threshold: 2 is out of range 3\.\.254' 's/^dead_threshold = 4/dead_threshold = 2/'
+topology 'out of range' 'heartbeat\.dead_threshold: "2": use a number from 3 to 254' 's/^dead_threshold = 4/dead_threshold = 2/'
 topology 'no unit' 'o2net\.idle_timeout: has no unit' 's/^idle_timeout = .*/idle_timeout = 4/'
-topology 'wrong unit' 'node\.memory: "256 MB" is not a size' 's/^memory = .*/memory = "256 MB"/'
+topology 'wrong unit' 'node\.memory: "256 kB": use a size' 's/^memory = .*/memory = "256 kB"/'
 topology 'wrong type' 'cluster\.nodes: is a string' 's/^nodes = .*/nodes = "two"/'
 topology 'not TOML' 'not TOML' 's/^nodes = .*/nodes = = 2/'
 refused 'topology: unknown name' 2 '"nope": .*use one of .*three-node' run --topology nope

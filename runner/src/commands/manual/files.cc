@@ -11,6 +11,7 @@
 #include "cli/command.h"
 #include "commands/manual/lab_state.h"
 #include "worker/lab_record.h"
+#include "worker/script_link.h"
 
 namespace o2lab {
 
@@ -46,6 +47,8 @@ int run_cp(const FileCopyOptions& options) {
   std::vector<const char*> argv{"scp", "-q", "-r", "-p", "-F", config.c_str(), "--"};
   for (const std::string& path : paths) argv.push_back(path.c_str());
   argv.push_back(nullptr);
+  const ScriptLink script;
+  script.keep_across_exec();
   ::execv(scp.c_str(), const_cast<char* const*>(argv.data()));
   fail_errno("exec scp");
 }

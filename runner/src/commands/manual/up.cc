@@ -108,7 +108,8 @@ UpOptions with_resolved_topology(UpOptions options) {
   const bool needs_stack_image =
       (!options.stacks.empty() && std::string_view(stack_named(options.stacks[0]).image) == "stack") ||
       (!options.file_systems.empty() && options.file_systems[0] != kDefaultFileSystem);
-  if (options.run.topology.empty()) options.run.topology = "three-node";
+  if (options.run.topology.empty() || options.run.topology == kAutoTopology)
+    options.run.topology = "three-node";
   if (needs_stack_image && has_topology("stack-" + options.run.topology))
     options.run.topology.insert(0, "stack-");
   return options;

@@ -8,6 +8,7 @@
 #include "base/strings.h"
 #include "base/valid_text.h"
 #include "kernel/kernel_ref.h"
+#include "reproducer/reproducer_file.h"
 
 namespace o2lab {
 
@@ -24,6 +25,13 @@ std::optional<std::string> unrelated_failure(const Symptom& symptom, const CaseR
 
 bool has_kernel_report(const CaseResult& result) {
   return std::ranges::count(result.messages, FindingKind::kernel_report, &Finding::kind) > 0;
+}
+
+/// A reproducer without a bug.toml has no symptom that would tell its bug from a crash during the set-up.
+bool failed_before_program_ran(const CaseResult& result) {
+  return result.suite == kReproducerSuite && result.verdict == Verdict::fail &&
+         std::ranges::none_of(result.artefacts,
+                              [](const Artefact& file) { return file.path.ends_with("/program.log"); });
 }
 
 }  // namespace
@@ -49,7 +57,7 @@ CaseResult BugReproduction::add_result(bool bad, CaseResult result, const fs::pa
   const std::optional<CaseResult> retried = result_of_retried_attempts(result);
   if (retried && tally.first_retried_failure.empty()) tally.first_retried_failure = main_failure_of(*retried);
   // A run that passed only after an attempt with the symptom or a kernel report is inconclusive.
-  if (!result.has_verdict() ||
+  if (!result.has_verdict() || failed_before_program_ran(result) ||
       (result.verdict == Verdict::pass && retried &&
        (find_symptom(bug_.symptom, *retried, run_dir) || has_kernel_report(*retried)))) {
     ++tally.runs_without_verdict;

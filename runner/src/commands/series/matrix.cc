@@ -26,7 +26,7 @@ std::string prefix_text(const ModulePrefix& prefix) {
 
 /// Removes the case name and failure class from a message, because the result shows them already.
 std::string without_name_and_class(const MatrixRow& row, const CaseResult& result, std::string error) {
-  for (const std::string& known : {row.name + ": ", std::string(name_of(result.failure)) + ": "})
+  for (const std::string& known : {row.name + ": ", std::string(result.label()) + ": "})
     if (const size_t at = error.find(known); at != std::string::npos) error.erase(at, known.size());
   return error;
 }

@@ -38,6 +38,7 @@ constexpr const char* kScriptCaseTemplate = R"(#!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Guards: data written on one node can be read on the other
 # Nodes: 2
+# Clock: auto
 node1 'echo hello >/mnt/file'
 expect hello node2 cat /mnt/file
 )";
