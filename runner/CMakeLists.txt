@@ -132,7 +132,7 @@ function(o2lab_together list)
 endfunction()
 # What goes by frame, disk request or console line: optimized.
 set(BUSY ${SOURCES})
-list(FILTER BUSY INCLUDE REGEX "/src/(base|net|disk|console)/")
+list(FILTER BUSY INCLUDE REGEX "/src/(base|net|disk|console|triage)/")
 list(REMOVE_ITEM SOURCES ${BUSY})
 o2lab_together(BUSY)
 o2lab_together(SOURCES)

@@ -20,7 +20,7 @@ Command doctor_command, fuzz_command, sweep_command, build_command, cache_comman
     up_command, shell_command, exec_command, status_command, console_command, gdb_command, down_command,
     fault_command, heal_command, faults_command, cp_command, ssh_config_command, series_command,
     bisect_command, try_command, bench_command, plan_command, merge_command, repro_command, new_case_command,
-    new_bug_command, report_command, history_command, compare_command, morning_command;
+    new_bug_command, report_command, history_command, compare_command, morning_command, triage_command;
 
 /// Returns the exit code with which a command reports an error that usually has `code`.
 using ErrorExitCode = int(const std::vector<std::string>& args, int code);
@@ -78,6 +78,7 @@ constexpr CommandRow kCommands[] = {
     heading("Find and reproduce bugs, and write cases"),
     {"fuzz", fuzz_command, "Find file system bugs with random programs, and shrink each to a reproducer"},
     {"sweep", sweep_command, "Kill a node at each step of the cluster's protocols"},
+    {"triage", triage_command, "Find kernel reports, fences and known bugs in the logs of a real cluster"},
     {"repro", repro_command,
      "Reproduce a reported bug on a kernel that has it, or reproduce the failure in a bundle"},
     {"new-case", new_case_command, "Create a case in C++ or bash from a working template"},

@@ -21,7 +21,7 @@ namespace o2lab {
 namespace {
 
 std::vector<TomlSection> bug_toml_sections() {
-  return {{"", {"title", "source", "case", "other_cases", "kernels", "linux", "also", "fuzz"}},
+  return {{"", {"title", "source", "case", "other_cases", "kernels", "linux", "also", "fuzz", "logged"}},
           {"symptom", {"console", "verdict", "fsck"}},
           {"bad", {"series_end", "without", "patches", "linux"}},
           {"good", {"series_end", "without", "patches", "linux"}},
@@ -208,6 +208,18 @@ Bug load_bug(const fs::path& repository, const std::string& id, BugReferences re
       return parse_bug(read_user_text_file(file), file, references);
   fail(ErrorKind::input, "{}: no such directory in cases/bugs: `{} repro` lists the bugs", id,
        invoked_program_name());
+}
+
+std::vector<Bug> load_valid_bugs(const fs::path& repository) {
+  std::vector<Bug> out;
+  for (const std::string& id : bug_ids(repository)) {
+    try {
+      out.push_back(load_bug(repository, id, BugReferences::unchecked));
+    } catch (const Error& error) {
+      fmt::print(stderr, "o2lab: warning: this bug does not count as known: {}\n", error.what());
+    }
+  }
+  return out;
 }
 
 }  // namespace o2lab

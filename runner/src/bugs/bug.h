@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "base/fd.h"
 #include "bugs/symptom.h"
+#include "triage/log_signature.h"
 
 namespace o2lab {
 
@@ -88,6 +89,7 @@ struct Bug {
   PackageCondition package;
   std::vector<FurtherSymptom> further_symptoms;
   std::vector<FuzzPredicate> fuzz_predicates;
+  std::vector<LogSignature> log_signatures;
   std::vector<std::string> seen_on, not_seen_on;  ///< recorded results, for the manual
   std::string fix_note;                           ///< where the fix is, for the manual
 
@@ -110,5 +112,7 @@ std::vector<std::string> bug_ids(const fs::path& repository);
 /// Loads cases/bugs/ID/bug.toml. Throws ErrorKind::input if the bug does not exist or its file is invalid.
 Bug load_bug(const fs::path& repository, const std::string& id,
              BugReferences references = BugReferences::checked);
+/// Loads all bugs. An invalid bug.toml is skipped with a warning.
+std::vector<Bug> load_valid_bugs(const fs::path& repository);
 
 }  // namespace o2lab

@@ -6,6 +6,7 @@
 #include "base/valid_text.h"
 #include "bugs/toml_entries.h"
 #include "stack/file_systems.h"
+#include "triage/phrase_set.h"
 
 namespace o2lab {
 
@@ -72,6 +73,29 @@ FurtherSymptom read_further_symptom(const toml::table& table, const std::string&
   return out;
 }
 
+std::vector<std::string> read_phrases(const toml::table& table, const char* key, const std::string& place) {
+  std::vector<std::string> patterns = optional_strings(table, key, place);
+  for (const std::string& pattern : patterns)
+    if (const std::string error = phrase_pattern_error(pattern); !error.empty())
+      fail(ErrorKind::input, "{}: {}: \"{}\" {}", place, key, to_truncated_line(pattern), error);
+  return patterns;
+}
+
+LogSignature read_log_signature(const toml::table& table, const Bug& bug) {
+  const std::string place = place_in(bug, table);
+  reject_other_keys(table, {"report", "blocked", "lines", "ambiguous", "since", "before"}, place);
+  const KernelCondition own = read_kernel_condition(table, place);
+  LogSignature out{read_phrases(table, "report", place),
+                   read_phrases(table, "blocked", place),
+                   read_phrases(table, "lines", place),
+                   optional_flag(table, "ambiguous", place),
+                   own.since.empty() ? bug.condition.since : own.since,
+                   own.before.empty() ? bug.condition.before : own.before};
+  if (out.report.empty() && out.blocked.empty() && out.lines.empty())
+    fail(ErrorKind::input, "{}: [[logged]] has no pattern: set report, blocked or lines", place);
+  return out;
+}
+
 }  // namespace
 
 void read_known_bug_tables(const toml::table& root, Bug& bug) {
@@ -85,6 +109,8 @@ void read_known_bug_tables(const toml::table& root, Bug& bug) {
     reject_other_keys(*table, {"fs", "symptom", "detail", "volume", "operations"}, place_in(bug, *table));
     bug.fuzz_predicates.push_back(read_fuzz_predicate(*table, place_in(bug, *table)));
   }
+  for (const toml::table* table : repeated_tables(root, "logged", bug))
+    bug.log_signatures.push_back(read_log_signature(*table, bug));
   for (const char* name : {"affects", "also", "fuzz"})
     if (root.contains(name) && !bug.is_unfixed && bug.fix_number.empty() && !root["affects"]["unfixed"])
       fail(ErrorKind::input, "{}: {} has no effect: set unfixed = true or fixed_by in [affects]",

@@ -47,18 +47,12 @@ bool is_newer_than_bug(const KernelBuild& kernel, const Bug& bug) {
          source_field(kernel, "base") != bug.linux_version;
 }
 
-std::vector<Bug> load_valid_bugs(const fs::path& repository) {
-  std::vector<Bug> out;
-  for (const std::string& id : bug_ids(repository)) {
-    try {
-      Bug bug = load_bug(repository, id, BugReferences::unchecked);
-      if (bug.package.name.empty() ||
-          is_affected_package(bug.package, package_version_in_images(repository, bug.package.name)))
-        out.push_back(std::move(bug));
-    } catch (const Error& error) {
-      fmt::print(stderr, "o2lab: warning: this bug does not count as known: {}\n", error.what());
-    }
-  }
+std::vector<Bug> load_bugs_of_images(const fs::path& repository) {
+  std::vector<Bug> out = load_valid_bugs(repository);
+  std::erase_if(out, [&](const Bug& bug) {
+    return !bug.package.name.empty() &&
+           !is_affected_package(bug.package, package_version_in_images(repository, bug.package.name));
+  });
   return out;
 }
 
@@ -89,7 +83,7 @@ KernelBugs bugs_of_kernel(const KernelBuild& kernel, const std::vector<Bug>& bug
 
 KernelBugs bugs_of_kernel(const KernelBuild& kernel, const fs::path& repository) {
   static OnceCache<fs::path, std::vector<Bug>> bugs;
-  return bugs_of_kernel(kernel, bugs.get(repository, load_valid_bugs));
+  return bugs_of_kernel(kernel, bugs.get(repository, load_bugs_of_images));
 }
 
 std::vector<Bug> possible_bugs_of(Lab& lab) {

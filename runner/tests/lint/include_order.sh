@@ -8,7 +8,7 @@ cd "$(dirname "$0")/../../src"
 
 order='base
 vm net disk ssh console kernel bash help
-storage
+storage triage
 cluster
 stack workload
 fault debug

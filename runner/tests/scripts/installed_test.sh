@@ -40,6 +40,8 @@ check_output 'results default to the state directory if there is no cases/' 0 "$
 check 'an empty directory stays empty' test -z "$(ls -A "$tmp/empty")"
 in_dir "$tmp/empty" run 'Nope.*'
 check_output 'an unknown case is refused before anything is built' 2 'no case matches'
+in_dir "$tmp/empty" triage "$repository/runner/testdata/triage/copy-within-file-fails.log"
+check_output 'triage: names the installed patch of a known bug' 0 "^fix +$files/kernel-config/fixes/0008-"
 in_dir "$tmp/empty" doctor
 check_output 'doctor: explains how to build a kernel' 0 'not built: .*/usr/bin/o2lab build patched'
 in_dir "$tmp/empty" build nope

@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Describes what a known bug writes to a log: a [[logged]] table of its bug.toml.
+#pragma once
+
+#include <string>
+#include <vector>
+
+namespace o2lab {
+
+/// All patterns must match during one boot of one node. PhraseSet defines their syntax.
+struct LogSignature {
+  std::vector<std::string> report = {};   ///< lines of one kernel report
+  std::vector<std::string> blocked = {};  ///< frames of one waiting task
+  std::vector<std::string> lines = {};    ///< any lines that are close together
+  bool is_ambiguous = false;              ///< other causes log the same
+  std::string since = {}, before = {};    ///< Linux versions, as in KernelCondition
+};
+
+}  // namespace o2lab
