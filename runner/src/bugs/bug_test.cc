@@ -68,7 +68,7 @@ TEST(Bug, KernelsMayDifferInOneFix) {
 TEST(Bug, ErrorsNameFileAndLine) {
   EXPECT_EQ(
       parse_error_with("title = ", "titel = "),
-      "/nowhere/some-bug/bug.toml:2: titel: unknown table or key; valid names are title, source, case, other_cases, kernels, linux, also, fuzz, [symptom], [bad], [good], [expect], [affects], [status]");
+      "/nowhere/some-bug/bug.toml:2: titel: unknown table or key; valid names are title, source, case, other_cases, kernels, linux, also, fuzz, logged, [symptom], [bad], [good], [expect], [affects], [status]");
   EXPECT_EQ(parse_error_with("rate = 0.25", "rate = 0"),
             "/nowhere/some-bug/bug.toml:13: expect.rate: 0 is out of range 0.0001..1");
   EXPECT_NE(parse_error_with("BugTest.Shows", "BugTest.No").find("BugTest.No: there is no such case"),
