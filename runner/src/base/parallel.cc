@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "base/parallel.h"
 
+#include <algorithm>
 #include <future>
 #include <string>
 #include <vector>
@@ -8,6 +9,7 @@
 #include "base/error.h"
 #include "base/lab_clock.h"
 #include "base/strings.h"
+#include "base/timeout_error.h"
 
 namespace o2lab {
 
@@ -23,15 +25,18 @@ void run_in_parallel(size_t count, const std::function<void(size_t)>& work) {
   const IdleScope idle;
   std::string messages;
   ErrorKind kind = ErrorKind::infra;
+  Duration waited{};
   for (std::future<void>& one : running) {
     try {
       one.get();
     } catch (const Error& error) {
       if (messages.empty()) kind = error.kind();
+      waited = std::max(waited, waited_before(error));
       if (!contains(messages, error.what()))
         messages += (messages.empty() ? "" : "; ") + std::string(error.what());
     }
   }
+  if (kind == ErrorKind::timeout) throw TimeoutError(waited, messages);
   if (!messages.empty()) throw Error(kind, messages);
 }
 

@@ -7,6 +7,7 @@
 #include "base/clock_stop.h"
 #include "base/lab_clock.h"
 #include "base/timed_wait.h"
+#include "base/timeout_error.h"
 
 namespace o2lab {
 
@@ -95,8 +96,8 @@ void WaitHub::wait(const std::string& what, Deadline deadline, const Predicate& 
     if (seen.done) return;
     guard.set_last_seen(seen.last);
     if (deadline.passed())
-      fail(ErrorKind::timeout, "waited {} for {}; last seen: {}", human(Clock::now() - start), what,
-           seen.last.empty() ? "nothing" : seen.last);
+      fail_after_waiting(Clock::now() - start, "waited {} for {}; last seen: {}", human(Clock::now() - start),
+                         what, seen.last.empty() ? "nothing" : seen.last);
     if (lab_clock_is_stopped()) {
       // The next evaluation would never be due, but a node can still be powered off.
       std::unique_lock lock(mutex_);

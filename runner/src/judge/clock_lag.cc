@@ -5,6 +5,7 @@
 #include <array>
 #include <string_view>
 
+#include "base/pattern.h"
 #include "base/strings.h"
 
 namespace o2lab {
@@ -14,6 +15,9 @@ namespace {
 /// The nodes may lag behind the accelerated lab clock by this much without affecting a verdict, because the
 /// time limits of cases include a margin for busy hosts.
 constexpr Duration kMaxHarmlessClockLag = 300ms;
+
+/// A time limit has a margin of at least a tenth, so a shorter lag cannot make a wait expire.
+constexpr double kMaxHangPerLag = 10;
 
 /// Returns true if the panic was caused by a timeout or was requested.
 bool is_timeout_panic(const std::string& title) {
@@ -47,6 +51,20 @@ bool cannot_be_caused_by_slow_node(const CaseResult& result, const CaseKernelRep
           (report.kind == "ocfs2_error" || (report.kind == "panic" && !is_timeout_panic(report.title))));
 }
 
+/// Returns the length of the hang that has failed the case first; zero for any other failure.
+double seconds_of_hang(const CaseResult& result) {
+  if (const auto metric = result.facts.find(kHangMetric); metric != result.facts.end()) return metric->second;
+  if (result.messages.empty()) return 0;
+  const Finding& first = result.messages.front();
+  for (const AuditResult& audit : result.audits)
+    if (audit.timed_out && audit.name == first.audit) return to_seconds(audit.took);
+  static const Pattern length("(?:for more than |stuck for )([0-9]+) ?s");
+  for (const CaseKernelReport& report : result.kernel_reports)
+    if (const auto match = length.find_first(report.text.substr(0, 300)); match && report.title == first.seen)
+      return parse_number<double>(match->groups.at(1)).value_or(0);
+  return 0;
+}
+
 }  // namespace
 
 bool has_definite_kernel_bug_report(const CaseResult& result) {
@@ -67,6 +85,7 @@ Duration total_clock_lag(const LabClock* clock, Accel accel, Duration cpu) {
 std::string clock_lag_reason(const CaseResult& result, ClockSpeed pace, Duration lag) {
   const bool failed = result.verdict == Verdict::fail || result.verdict == Verdict::error;
   if (!failed || pace.is_real_time() || lag < kMaxHarmlessClockLag ||
+      seconds_of_hang(result) > kMaxHangPerLag * to_seconds(lag) ||
       std::any_of(result.messages.begin(), result.messages.end(),
                   [](const Finding& finding) { return finding.of_data; }) ||
       std::any_of(

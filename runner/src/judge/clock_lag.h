@@ -11,6 +11,9 @@
 
 namespace o2lab {
 
+/// The metric with the length of the wait whose timeout has failed the case.
+inline constexpr const char* kHangMetric = "hang_seconds";
+
 /// Returns the reason why a failure is inconclusive until the case is repeated on a slower clock: the nodes
 /// lagged behind the lab clock by `lag`, which may have caused the failure. Returns an empty string if the
 /// verdict is valid.

@@ -5,7 +5,10 @@
 #include <gtest/gtest.h>
 
 #include "base/lab_clock_for_test.h"
+#include "base/parallel.h"
 #include "base/temporary_dir.h"
+#include "base/timeout_error.h"
+#include "base/wait.h"
 #include "judge/case_record.h"
 
 namespace o2lab {
@@ -87,6 +90,29 @@ TEST(ClockDoubt, TrustsPanicsThatNoTimeoutExplains) {
   CaseResult provoked = late_fence();
   provoked.kernel_reports = {{2, {}, "panic", "panic: panic forced after error", ""}};
   EXPECT_NE(clock_lag_reason(provoked, {8, 8}, 12s), "") << "the case expected this panic";
+}
+
+TEST(ClockDoubt, ShortLagDoesNotExcuseALongHang) {
+  CaseResult wait = late_fence(), task = late_fence(), audit = late_fence();
+  wait.add_metric(kHangMetric, 120);
+  task.messages[0].seen = "hung";
+  task.kernel_reports = {
+      {1, {}, "hung_task", "hung", "INFO: task umount:7 blocked for more than 120 seconds.\n"}};
+  audit.audits.emplace_back().name = audit.messages[0].audit = "views";
+  audit.audits[0].timed_out = true;
+  audit.audits[0].took = 120s;
+  for (const CaseResult& result : {wait, task, audit}) {
+    EXPECT_EQ(clock_lag_reason(result, {8, 8}, 2s), "");
+    EXPECT_NE(clock_lag_reason(result, {8, 8}, 30s), "");
+  }
+}
+
+TEST(ClockDoubt, ParallelWaitsKeepTheirLength) {
+  const auto hang = [](size_t) {
+    WaitHub().wait("nothing", Deadline::in(50ms), [] { return PredicateResult{false, ""}; });
+  };
+  EXPECT_THAT([&] { run_in_parallel(2, hang); },
+              testing::Throws<TimeoutError>(testing::Property(&TimeoutError::waited, testing::Gt(0ms))));
 }
 
 }  // namespace clock_doubt_test

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/strings.h"
+#include "base/timeout_error.h"
 #include "base/user_text.h"
 #include "base/valid_text.h"
 #include "bash/missing_programs.h"
@@ -137,8 +138,8 @@ void run_script(Lab& lab) {
     lab.hub().check();
     if (has_ended || !deadline.passed()) continue;
     record_missing_programs(lab.record(), run, monitor, true);
-    fail(ErrorKind::timeout, "waited {} for {} to end; last seen: {}", human(limit),
-         script.filename().native(), lab.record().step());
+    fail_after_waiting(limit, "waited {} for {} to end; last seen: {}", human(limit),
+                       script.filename().native(), lab.record().step());
   }
   const std::optional<Finding> failure = run.failure(nodes_dead_since(lab, begin));
   if (!failure || failure->kind != FindingKind::setup)

@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "base/lab_clock.h"
 #include "base/timed_wait.h"
+#include "base/timeout_error.h"
 #include "ssh/channel.h"
 #include "ssh/ssh_process.h"
 
@@ -77,9 +78,9 @@ CommandResult SshConnection::run_locked(const std::string& command, Deadline dea
       if (deadline.passed()) {
         const std::string& last = result.err.empty() ? result.out : result.err;
         keep_session = channel.terminate_command(kChannelCloseTimeout);
-        fail(ErrorKind::timeout, "{}: `{}` did not end within {}; last output: {}", target_.node,
-             shorten(command), human(Clock::now() - result.started),
-             last.empty() ? "none" : shorten_to_end(last));
+        fail_after_waiting(Clock::now() - result.started, "{}: `{}` did not end within {}; last output: {}",
+                           target_.node, shorten(command), human(Clock::now() - result.started),
+                           last.empty() ? "none" : shorten_to_end(last));
       }
       channel.wait(!input.empty(), deadline);
     }

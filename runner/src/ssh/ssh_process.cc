@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/lab_clock.h"
 #include "base/timed_wait.h"
+#include "base/timeout_error.h"
 
 namespace o2lab {
 
@@ -196,12 +197,13 @@ std::vector<StampedLine> SshProcess::lines() const {
 }
 
 CommandResult SshProcess::wait(Deadline deadline) {
+  const Duration limit = deadline.left();
   const IdleScope idle;
   std::unique_lock lock(mutex_);
   if (!wait_until(command_ended_, lock, deadline.when(), [&] { return done_; }))
-    fail(ErrorKind::timeout, "{}: `{}` did not end within {}; last output: {}", result_.node,
-         shorten(result_.command), human(Clock::now() - result_.started),
-         result_.out.empty() ? "none" : shorten_to_end(result_.out));
+    fail_after_waiting(limit, "{}: `{}` did not end within {}; last output: {}", result_.node,
+                       shorten(result_.command), human(Clock::now() - result_.started),
+                       result_.out.empty() ? "none" : shorten_to_end(result_.out));
   if (error_) std::rethrow_exception(error_);
   return result_;
 }

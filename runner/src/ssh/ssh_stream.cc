@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "base/timeout_error.h"
 
 namespace o2lab {
 
@@ -73,8 +74,8 @@ CommandResult SshStream::pump_until_exit(SshSession& session, SshChannel& channe
     channel.rethrow_sink_exception();
     if (channel.closed()) break;
     if (deadline.passed())
-      fail(ErrorKind::timeout, "{}: `{}` did not end within {}", target_.node, shorten(command_),
-           human(*limit));
+      fail_after_waiting(*limit, "{}: `{}` did not end within {}", target_.node, shorten(command_),
+                         human(*limit));
     channel.wait(queued || !sending.empty(), deadline, wakeup_fd_.get());
     uint64_t count = 0;
     [[maybe_unused]] const auto n = ::read(wakeup_fd_.get(), &count, sizeof count);

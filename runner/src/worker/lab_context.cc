@@ -6,8 +6,10 @@
 #include <random>
 
 #include "base/paths.h"
+#include "base/timeout_error.h"
 #include "caseapi/case_stacks.h"
 #include "caseapi/topology_file.h"
+#include "judge/clock_lag.h"
 #include "judge/finding_id.h"
 #include "kernel/custom_kernels.h"
 #include "stack/o2cb_script.h"
@@ -230,6 +232,9 @@ void LabContext::record_error(const Error& error, CaseRecord& record, std::optio
   // The case's record already has the kernel report or node death. The error from the wait that it aborted
   // would only repeat it.
   if (error.kind() == ErrorKind::kernel && record.failed()) return;
+  // A wait that expires after another failure may only be its consequence.
+  if (const Duration waited = waited_before(error); waited > Duration::zero() && !record.failed())
+    record.add_metric(kHangMetric, to_seconds(waited));
   const FailureClass failure = failure_class_of_error(error);
   record.fail(failure, Finding{.text = error.what(), .kind = default_finding_kind(failure), .at = at});
   if (error.kind() == ErrorKind::environment) unusable_reason_ = error.what();
