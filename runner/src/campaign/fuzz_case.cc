@@ -4,12 +4,61 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <map>
 
 #include "bugs/kernel_bugs.h"
 #include "campaign/bug_folder.h"
 #include "judge/bug_effects.h"
 
 namespace o2lab {
+
+namespace {
+
+/// Keeps findings/ of a case up to date, so that an interruption or a kill loses no finding.
+class FindingFolders {
+ public:
+  explicit FindingFolders(Lab& lab) : lab_(lab) {}
+
+  /// The folder of a suspect goes when the suspect is shrunk, or turns out to be a known bug.
+  void update(const std::vector<ShrunkFinding>& findings) {
+    std::map<fs::path, bool> before = std::exchange(is_shrunk_by_dir_, {});
+    for (const ShrunkFinding& one : findings) {
+      const fs::path dir = dir_of(one);
+      if (!is_shrunk_by_dir_.emplace(dir, one.is_reproducible).second) continue;
+      if (const auto old = before.extract(dir); !old || old.mapped() != one.is_reproducible)
+        write_bug_folder(dir, {name_of(one), one}, lab_.node(1).kernel(), "");
+    }
+    for (const auto& [dir, is_shrunk] : before) fs::remove_all(dir);
+  }
+
+  void fail_case(const std::vector<ShrunkFinding>& findings) {
+    for (const ShrunkFinding& one : findings)
+      lab_.fail_with_data_corruption(fmt::format("{}\n{}reproducer: {}", one.finding.text(),
+                                                 one.is_reproducible ? text_of(one.program) : "",
+                                                 (dir_of(one) / "steps.sh").native()));
+    update(findings);
+  }
+
+ private:
+  fs::path dir_of(const ShrunkFinding& one) const {
+    return lab_.cluster().plan().log_dir / "findings" / name_of(one);
+  }
+
+  Lab& lab_;
+  std::map<fs::path, bool> is_shrunk_by_dir_;
+};
+
+}  // namespace
+
+std::vector<ShrunkFinding> findings_so_far(const FuzzJob& job) {
+  std::vector<ShrunkFinding> out = job.shrunk;
+  for (const FuzzSuspect& suspect : job.suspects)
+    if (std::ranges::none_of(job.known, [&](const KnownFuzzBug& one) {
+          return one.matches(suspect.program, suspect.finding);
+        }))
+      out.push_back({suspect.history, suspect.finding});
+  return out;
+}
 
 int run_fuzz_job_with_restarts(FuzzTarget& target, FuzzJob& job, const FuzzSearchOptions& options,
                                const std::function<void()>& restart_nodes) {
@@ -35,28 +84,32 @@ void fuzz_in_case(Lab& lab, const FuzzCaseLimits& limits, FuzzSearchOptions opti
               .known = known_fuzz_bugs_of(bugs)};
   job.known.insert(job.known.end(), limits.ignored.begin(), limits.ignored.end());
   options.always_avoids_known_crashes = true;  // each one costs a boot of all nodes
-  options.on_progress = [&](const std::string& text) { lab.record().set_step(text); };
+  FindingFolders folders(lab);
+  options.on_progress = [&](const std::string& text) {
+    lab.record().set_step(text);
+    folders.update(findings_so_far(job));
+  };
   // Kernel reports become findings of the job, which tells the known ones apart.
   lab.record().tolerate_reports("");
   LabFuzzTarget target(lab);
-  const int restarts = run_fuzz_job_with_restarts(target, job, options, [&] {
-    lab.step("restart the nodes after a known bug");
-    target.restart_nodes();
-  });
-  // Nodes that a finding has left unusable go on reporting its consequences.
-  if (target.is_usable()) {
-    lab.record().stop_tolerating_reports("");
-    target.fail_case_for_late_reports();
+  int restarts = 0;
+  try {
+    restarts = run_fuzz_job_with_restarts(target, job, options, [&] {
+      lab.step("restart the nodes after a known bug");
+      target.restart_nodes();
+    });
+    // Nodes that a finding has left unusable go on reporting its consequences.
+    if (target.is_usable()) {
+      lab.record().stop_tolerating_reports("");
+      target.fail_case_for_late_reports();
+    }
+    target.leave_clean_volume();
+  } catch (const Error&) {
+    folders.fail_case(findings_so_far(job));
+    throw;
   }
-  target.leave_clean_volume();
   for (const FuzzSuspect& suspect : job.suspects) job.shrunk.push_back({suspect.history, suspect.finding});
-  for (const ShrunkFinding& shrunk : job.shrunk) {
-    const fs::path dir = lab.cluster().plan().log_dir / "findings" / name_of(shrunk);
-    write_bug_folder(dir, {name_of(shrunk), shrunk}, lab.node(1).kernel(), "");
-    lab.fail_with_data_corruption(fmt::format("{}\n{}reproducer: {}", shrunk.finding.text(),
-                                              shrunk.is_reproducible ? text_of(shrunk.program) : "",
-                                              (dir / "steps.sh").native()));
-  }
+  folders.fail_case(job.shrunk);
   for (const Bug& bug : bugs) {
     if (job.counters.avoided.contains(bug.id)) lab.record().note_known_bug(bug.id, bug_effect::kAvoided);
     if (job.counters.hits.contains(bug.id)) lab.record().note_known_bug(bug.id, bug_effect::kExcused);

@@ -22,9 +22,12 @@ inline constexpr int kMaxFuzzRestarts = 10;
 int run_fuzz_job_with_restarts(FuzzTarget& target, FuzzJob& job, const FuzzSearchOptions& options,
                                const std::function<void()>& restart_nodes);
 
+/// Returns the shrunk findings of the job, and the suspects that no known bug may explain.
+std::vector<ShrunkFinding> findings_so_far(const FuzzJob& job);
+
 /// Searches on the case's nodes. Each finding that no known bug explains fails the case and gets a
-/// bug folder in findings/ of the case's directory. If such a finding takes a node down, the search ends and
-/// the finding is not shrunk. The case needs the cluster of ForFuzzing().
+/// bug folder in findings/ of the case's directory as soon as it appears. If such a finding takes a node
+/// down, the search ends and the finding is not shrunk. The case needs the cluster of ForFuzzing().
 void fuzz_in_case(Lab& lab, const FuzzCaseLimits& limits, FuzzSearchOptions options = {});
 
 }  // namespace o2lab

@@ -54,4 +54,10 @@ TEST_F(FuzzRestarts, FrequentKnownHangsDoNotShortenTheSearch) {
   EXPECT_TRUE(is_usable());
 }
 
+TEST_F(FuzzRestarts, SuspectCountsBeforeItIsShrunk) {
+  job_.suspects = {{{}, {}, {"umount-hangs", "old"}}, {{}, {}, {"stale-data", "new"}}};
+  ASSERT_THAT(findings_so_far(job_), testing::SizeIs(1));
+  EXPECT_EQ(findings_so_far(job_)[0].finding.symptom, "stale-data");
+}
+
 }  // namespace o2lab::fuzz_case_test
