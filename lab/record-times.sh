@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Updates cases/times.tsv from finished runs. A case gets the median of its results; other cases keep their lines. Only results on the
-# default configuration count: the kernel stock, the topology kernel-defaults, TCG, --clock auto, and a single attempt.
+# Updates cases/times.tsv from finished runs. A case gets the median of its results; other cases keep their lines. Only results under
+# TCG, with --clock auto and a single attempt, count. A result on another kernel than stock, or on another topology than
+# kernel-defaults, counts only for a case that has no line yet. The times of the cases Bug.* are in their bug.toml.
 # Usage: lab/record-times.sh RUN_DIRECTORY…      for example after `make lab-test ARGS='--selection standard --accel tcg'` on an idle host
 set -euo pipefail
 export LC_ALL=C
@@ -17,22 +18,29 @@ for run; do
   jq -e .cases "$run/results.json" >/dev/null 2>&1 || die "$run: no readable results.json: give the directory of a finished run"
 done
 
-rows=$(jq -rs '
+rows_of() { # ONLY_DEFAULT RUN_DIRECTORY…
+  local runs=("${@:2}")
+  jq -rs --argjson only_default "$1" '
   def median: sort | .[(length - 1) / 2 | floor] * 10 | round / 10;
-  [.[] | select(.accel != "kvm" and .host.clock == "auto" and .topology == "kernel-defaults" and .kernel.flavour == "stock") | .cases[]
+  [.[] | select(.accel != "kvm" and .host.clock == "auto")
+    | select(($only_default | not) or (.topology == "kernel-defaults" and .kernel.flavour == "stock")) | .cases[]
     | select((.verdict == "pass" or .expected_failure) and .attempts == 1 and .facts.node_cpu_seconds and (.facts.used_kvm | not))
-    | select(.suite != "Script" and .suite != "Suite")]
+    | select(.suite | IN("Script", "Suite", "Bug", "Reproducer", "Sweep") | not)
+    | select("\(.suite).\(.name)" | test("^Fuzz[.](Search|Replay)|/") | not)]
   | group_by([.suite, .name])[]
   | ["\(.[0].suite).\(.[0].name)", .[0].nodes, (map(.duration_ns / 1e9) | median), (map(.facts.node_cpu_seconds) | median)] | @tsv
-' "${@/%//results.json}")
-[[ -n $rows ]] || die 'these runs have no passed case on the default configuration: run make lab-test ARGS="--selection standard --accel tcg"'
+  ' "${runs[@]/%//results.json}"
+}
+rows=$(rows_of true "$@")
+other_rows=$(rows_of false "$@")
+[[ -n $other_rows ]] || die 'these runs have no passed case under TCG: run make lab-test ARGS="--selection standard --accel tcg"'
 
 trap 'rm -f "$table.new"' EXIT
 {
   echo '# SPDX-License-Identifier: GPL-2.0-or-later'
   echo "# Written by lab/record-times.sh. The times choose the order and the accelerator of cases (lab/docs/hosts.md)."
   printf '# case\tnodes\tseconds of lab time\tCPU seconds of the nodes under TCG\n'
-  { printf '%s\n' "$rows" && { grep -sv '^#' "$table" || true; }; } | sort -s -u -k1,1
+  { printf '%s\n' "$rows" && { grep -sv '^#' "$table" || true; } && printf '%s\n' "$other_rows"; } | grep . | sort -s -u -k1,1
 } >"$table.new"
 mv "$table.new" "$table"
-echo "$table: recorded $(wc -l <<<"$rows") cases; now run lab/choose-cases.sh"
+echo "$table: has $(grep -vc '^#' "$table") cases; now run lab/choose-cases.sh"

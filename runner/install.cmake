@@ -13,6 +13,19 @@ install(FILES ${CHECKOUT}/README.md DESTINATION share/o2lab)
 install(DIRECTORY ${CHECKOUT}/LICENSES DESTINATION share/o2lab)
 install(DIRECTORY ${CHECKOUT}/lab DESTINATION share/o2lab FILES_MATCHING PATTERN "*.toml" PATTERN "*.bash" PATTERN "*.md" PATTERN "*.svg"
         PATTERN nightly EXCLUDE PATTERN container EXCLUDE)
+install(FILES ${CHECKOUT}/lab/nightly/configurations DESTINATION share/o2lab/lab/nightly)
+install(FILES ${CHECKOUT}/lab/ci/pull-request ${CHECKOUT}/lab/ci/schedule DESTINATION share/o2lab/lab/ci)
+# The units of a checkout, with the paths of the installed program.
+install(CODE "set(units \"${CHECKOUT}/lab/nightly\")")
+install(CODE [[
+  foreach(unit o2lab-nightly.service o2lab-nightly-begin.service o2lab-nightly-begin.timer)
+    file(READ "${units}/${unit}" text)
+    string(REPLACE "/srv/o2lab/lab/nightly/o2lab-nightly" "${CMAKE_INSTALL_PREFIX}/bin/o2lab nightly" text "${text}")
+    string(REPLACE "WorkingDirectory=/srv/o2lab" "WorkingDirectory=~" text "${text}")
+    string(REPLACE "/srv/o2lab" "${CMAKE_INSTALL_PREFIX}/share/o2lab" text "${text}")
+    file(WRITE "$ENV{DESTDIR}${CMAKE_INSTALL_PREFIX}/lib/systemd/system/${unit}" "${text}")
+  endforeach()
+]])
 install(DIRECTORY src ${FORWARDERS} DESTINATION share/o2lab/runner FILES_MATCHING PATTERN "*.h" PATTERN "*_for_test.h" EXCLUDE
         PATTERN precompiled.h EXCLUDE)
 # The installed program generates these files, because some of its defaults differ from those in a checkout. It gets a cache and a

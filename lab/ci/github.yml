@@ -19,8 +19,10 @@ env:
   XDG_CACHE_HOME: /var/cache/ci
   SERIES: none
   SHARDS: 4 # the length of the matrix below
-  LEGS: ${{ github.event_name == 'pull_request' && 'lab:standard' || 'lab:nightly debug:all' }}
-  FAIL_ON: ${{ github.event_name == 'pull_request' && 'any' || 'new' }}
+  BUDGET: 5h # for each shard; the report job has a quarter of it for bisections
+  CONFIGURATIONS: ${{ github.event_name == 'pull_request' && 'lab/ci/pull-request' || 'lab/ci/schedule' }}
+  KERNEL_BASE: ${{ github.event_name == 'pull_request' && 'HEAD^' || '' }} # HEAD is the merge into the target branch
+  FAIL_ON: ${{ github.event_name == 'pull_request' && 'new' || 'continuing' }}
 jobs:
   build:
     runs-on: ubuntu-24.04
@@ -28,24 +30,26 @@ jobs:
     timeout-minutes: 120
     steps:
       - run: apt-get update -q && apt-get install -y -q --no-install-recommends ca-certificates git make zstd
-      - uses: actions/checkout@v4
-        with: {path: linux}
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
+        with: {path: linux, fetch-depth: 2}
+      - uses: actions/checkout@v5
         with: {repository: '${{ env.O2LAB_REPOSITORY }}', ref: '${{ env.O2LAB_REF }}', path: o2lab}
-      - uses: actions/cache@v4
+      - uses: actions/cache@v5
         with:
           path: |
             /var/cache/ci/o2lab/ccache
             /var/cache/ci/o2lab/image
           key: o2lab-build-${{ env.O2LAB_REF }}-${{ github.sha }}
           restore-keys: o2lab-build-${{ env.O2LAB_REF }}-
-      - uses: actions/cache/restore@v4 # the durations of the cases, to balance the shards
+      - uses: actions/cache/restore@v5 # the durations of the cases, to balance the shards
         with: {path: o2lab/results/ci/state, key: 'o2lab-history-${{ github.run_id }}', restore-keys: o2lab-history-}
       - run: make -C o2lab ci-build KERNEL_SRC="$PWD/linux"
-      - uses: actions/upload-artifact@v4
-        with: {name: step-build, path: o2lab/results/ci/build.tar.zst, retention-days: 1, compression-level: 0}
+      - if: ${{ !cancelled() }} # the report job also bisects a tree that does not compile
+        uses: actions/upload-artifact@v6
+        with: {name: step-build, path: o2lab/results/ci/build.tar.zst, retention-days: 1, compression-level: 0, overwrite: true}
   shard:
     needs: build
+    if: ${{ !cancelled() }}
     runs-on: ubuntu-24.04
     container: {image: 'debian:trixie', options: --init --device /dev/kvm}
     timeout-minutes: 350
@@ -54,39 +58,60 @@ jobs:
       matrix: {shard: [1, 2, 3, 4]}
     env:
       SHARD: ${{ matrix.shard }}
+      BUNDLES: results/bundles
     steps:
       - run: apt-get update -q && apt-get install -y -q --no-install-recommends ca-certificates git make zstd
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
         with: {repository: '${{ env.O2LAB_REPOSITORY }}', ref: '${{ env.O2LAB_REF }}', path: o2lab}
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v7
         with: {name: step-build, path: o2lab/results/ci}
       - run: make -C o2lab ci-shard
       - if: ${{ always() }}
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v6
         with:
           name: step-shard-${{ matrix.shard }}
           path: o2lab/results/ci/shard-*.tar.zst
           retention-days: 1
           compression-level: 0
           overwrite: true
+      - if: ${{ always() }}
+        continue-on-error: true
+        uses: actions/upload-artifact@v6
+        with:
+          name: o2lab-bundles-${{ matrix.shard }}
+          path: o2lab/results/bundles
+          if-no-files-found: ignore
+          retention-days: 7
+          compression-level: 0
+          overwrite: true
   report:
     needs: [build, shard]
-    if: ${{ !cancelled() && needs.build.result == 'success' }}
+    if: ${{ !cancelled() }}
     runs-on: ubuntu-24.04
-    container: debian:trixie
-    timeout-minutes: 30
+    container: {image: 'debian:trixie', options: --init --device /dev/kvm}
+    timeout-minutes: 120
     steps:
       - run: apt-get update -q && apt-get install -y -q --no-install-recommends ca-certificates git make zstd
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
         with: {repository: '${{ env.O2LAB_REPOSITORY }}', ref: '${{ env.O2LAB_REF }}', path: o2lab}
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v7
         with: {pattern: 'step-*', path: o2lab/results/ci, merge-multiple: true}
-      - uses: actions/cache/restore@v4
+      - uses: actions/cache/restore@v5
         with: {path: o2lab/results/ci/state, key: 'o2lab-history-${{ github.run_id }}', restore-keys: o2lab-history-}
+      - if: ${{ github.event_name != 'pull_request' }}
+        uses: actions/cache/restore@v5
+        with:
+          path: |
+            /var/cache/ci/o2lab/ccache
+            /var/cache/ci/o2lab/image
+          key: o2lab-build-${{ env.O2LAB_REF }}-${{ github.sha }}
+          restore-keys: o2lab-build-${{ env.O2LAB_REF }}-
       - run: make -C o2lab ci-report
+        env: # fetched only for a bisection
+          KERNEL_GIT: ${{ github.event_name != 'pull_request' && format('https://x-access-token:{0}@github.com/{1}', github.token, github.repository) || '' }}
       - if: ${{ always() }}
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v6
         with: {name: o2lab-report, path: o2lab/results/ci/report, retention-days: 14, overwrite: true}
       - if: ${{ always() && github.event_name == 'schedule' }}
-        uses: actions/cache/save@v4
+        uses: actions/cache/save@v5
         with: {path: o2lab/results/ci/state, key: 'o2lab-history-${{ github.run_id }}-${{ github.run_attempt }}'}

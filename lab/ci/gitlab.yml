@@ -9,6 +9,7 @@
     O2LAB_REF: COMMIT
     SERIES: none
     SHARDS: '4' # the value of `parallel` below
+    BUDGET: 2h30m # for each shard; the report job has a quarter of it for bisections
     # GitLab keeps only files below the project directory, so the kernel tree is checked out in a subdirectory of it.
     GIT_STRATEGY: empty
     XDG_CACHE_HOME: $CI_PROJECT_DIR/cache
@@ -16,9 +17,9 @@
   rules:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
       changes: [fs/ocfs2/**/*, fs/dlm/**/*, fs/gfs2/**/*, fs/jbd2/**/*, fs/configfs/**/*]
-      variables: {LEGS: 'lab:standard', FAIL_ON: any, HISTORY_POLICY: pull}
+      variables: {CONFIGURATIONS: lab/ci/pull-request, FAIL_ON: new, HISTORY_POLICY: pull}
     - if: $CI_PIPELINE_SOURCE == "schedule"
-      variables: {LEGS: 'lab:nightly debug:all', FAIL_ON: new, HISTORY_POLICY: pull-push}
+      variables: {CONFIGURATIONS: lab/ci/schedule, FAIL_ON: continuing, HISTORY_POLICY: pull-push}
   before_script:
     - apt-get update -q && apt-get install -y -q --no-install-recommends ca-certificates git make zstd
     - git init -q o2lab && git -C o2lab pull -q --depth 1 "$O2LAB_URL" "$O2LAB_REF"
@@ -27,13 +28,17 @@ o2lab-build:
   extends: .o2lab
   needs: []
   timeout: 2h
+  # The report fails for a tree that does not compile, and bisects it.
+  allow_failure: true
   script:
     - git init -q linux && git -C linux pull -q --depth 1 "$CI_REPOSITORY_URL" "$CI_COMMIT_SHA"
+    - export KERNEL_BASE="${CI_MERGE_REQUEST_TARGET_BRANCH_SHA:-${CI_MERGE_REQUEST_DIFF_BASE_SHA:-}}"
+    - if [ -n "$KERNEL_BASE" ]; then git -C linux fetch -q --depth 1 "$CI_REPOSITORY_URL" "$KERNEL_BASE"; fi
     - make -C o2lab ci-build KERNEL_SRC="$PWD/linux"
   cache:
     - {key: o2lab-build-$O2LAB_REF, paths: [cache/o2lab/ccache, cache/o2lab/image]}
     - {key: o2lab-history, paths: [ci/state], policy: pull}
-  artifacts: {paths: [ci/build.tar.zst], expire_in: 1 day}
+  artifacts: {paths: [ci/build.tar.zst], expire_in: 1 day, when: always}
 
 o2lab-shard:
   extends: .o2lab
@@ -42,6 +47,8 @@ o2lab-shard:
   timeout: 3h
   variables:
     SHARD: $CI_NODE_INDEX
+    RUNNER_SCRIPT_TIMEOUT: 170m # GitLab uploads nothing after the timeout of the job
+    ARGS: --bundles 0 # one bundle would exceed the default limit of an artifact
   # The report fails for a shard that did not finish, and names the cases that were lost.
   allow_failure: true
   script:
@@ -51,9 +58,13 @@ o2lab-shard:
 o2lab-report:
   extends: .o2lab
   needs: [o2lab-build, o2lab-shard]
+  timeout: 1h
   script:
+    - if [ "$CI_PIPELINE_SOURCE" = schedule ]; then export KERNEL_GIT="$CI_REPOSITORY_URL"; fi # fetched only for a bisection
     - make -C o2lab ci-report
-  cache: {key: o2lab-history, paths: [ci/state], policy: $HISTORY_POLICY, when: always}
+  cache:
+    - {key: o2lab-build-$O2LAB_REF, paths: [cache/o2lab/ccache, cache/o2lab/image], policy: pull}
+    - {key: o2lab-history, paths: [ci/state], policy: $HISTORY_POLICY, when: always}
   artifacts:
     paths: [ci/report]
     reports: {junit: ci/report/junit.xml}

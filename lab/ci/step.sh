@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The three steps of a CI pipeline: `make ci-build`, `make ci-shard` and `make ci-report`. Each step may run on another host. They
+# Runs `o2lab nightly` as three CI steps: `make ci-build`, `make ci-shard` and `make ci-report`. Each step may run on another host. They
 # exchange archives in the directory $ARTIFACTS, because CI systems do not keep links or file modes. lab/docs/ci.md is the manual.
 # Usage: step.sh build|shard|report
 set -euo pipefail
@@ -10,19 +10,23 @@ unset CDPATH
 repository=$(cd "$(dirname "$(realpath "${BASH_SOURCE[0]}")")/../.." && pwd)
 # shellcheck source=lab/nightly/forward_signals.sh
 source "$repository/lab/nightly/forward_signals.sh"
-# shellcheck source=lab/nightly/lib/common.sh
-source "$repository/lab/nightly/lib/common.sh"
-program_name="make ci-${1:-}"
-trap report_unchecked_failure EXIT
+step=${1:-} code=0
+
+die() { # CODE TEXT
+  printf 'make ci-%s: %s\n' "$step" "$2" >&2
+  exit "$1"
+}
+# A command that fails, for example on a full disk, must not give the exit code of a failed test.
+set -E
+trap "die 3 'stopped by the error above'" ERR
 
 artifacts=${ARTIFACTS:-$repository/results/ci}
 mkdir -p "$artifacts"
 artifacts=$(realpath "$artifacts")
 root=$artifacts/work
-night_script=$repository/lab/nightly/night.sh
-export O2LAB_ROOT=$root
-# The plan and the comparison read the history, which the CI system keeps in its cache.
-export XDG_STATE_HOME=$artifacts/state
+# The CI system keeps this directory in its cache.
+state=$artifacts/state/nightly
+export O2LAB_ROOT=$repository XDG_STATE_HOME=$root/state FAIL_ON=${FAIL_ON:-any}
 
 # require_own_directory DIR FILE: the steps replace DIR. They recognise it as their own by FILE, since $ARTIFACTS may have other uses.
 require_own_directory() {
@@ -36,70 +40,73 @@ pack() { # ARCHIVE TAR_ARGUMENT…
   mv "$artifacts/$1.part" "$artifacts/$1"
 }
 
+clear_work() {
+  rm -rf "$root"
+  mkdir -p "$root"/{runner,nights} "$state"
+  ln -s "$repository/kernel-config" "$root"
+}
+
 unpack_build() {
   [[ -f $artifacts/build.tar.zst ]] || die 2 "$artifacts/build.tar.zst: not found: download the artifact of the job that ran make ci-build"
-  rm -rf "$root"
-  make_root "$root"
+  clear_work
   tar -C "$root" -xf "$artifacts/build.tar.zst"
-  export O2LAB=$root/build/runner/o2lab
+  ln -s "$(<"$root/night")" "$root/nights/latest"
 }
+
+nightly() { run_forwarding_signals "$root/runner/o2lab" nightly "$@" --dir "$root/nights" || code=$?; }
 
 # The kernels are built only here, because the hash of a tree includes the times of its files, which differ in each checkout.
 build() {
-  local shards=${SHARDS:-1} patterns file
-  [[ $shards =~ ^[1-9][0-9]{0,2}$ ]] || die 2 "SHARDS=$shards: must be a number from 1 to 999"
-  read -ra patterns <<<"${PATTERNS:-}"
+  local file files
   export LEGS=${LEGS:-$KERNEL:standard}
-  rm -rf "$root" "$artifacts"/{build,shard-*}.tar.zst "$artifacts/report"
-  make_root "$root"
-  mkdir "$root/build/runner"
-  for file in "$repository"/build/runner/{o2lab,*.so}; do strip --strip-debug -o "$root/build/runner/${file##*/}" "$file"; done
-  # The plan builds the kernels and images that its cases need.
-  O2LAB=$root/build/runner/o2lab "$night_script" plan "$root/night" "$shards" "${patterns[@]}" || finish $?
-  pack build.tar.zst --dereference build night
+  # Without a tree, a pipeline tests the recorded version of Debian's kernel, and not the newest.
+  [[ -n ${KERNEL_GIT:-} ]] || export KERNEL_SRC=${KERNEL_SRC:-$(sed -n 's/^default_version=//p' "$repository/kernel-config/lib/common.sh")}
+  rm -rf "$artifacts"/{build,shard-*}.tar.zst "$artifacts/report"
+  clear_work
+  for file in "$repository"/build/runner/{o2lab,*.so}; do strip --strip-debug -o "$root/runner/${file##*/}" "$file"; done
+  cp -a "$state/." "$root/nights"
+  nightly build "${SHARDS:-1}" --keep all
+  [[ -e $root/nights/latest ]] || return 0
+  readlink "$root/nights/latest" >"$root/night"
+  files=("$root"/nights/{[0-9]*,roots/*/build,histor[y],*.json})
+  pack build.tar.zst --dereference runner night "${files[@]#"$root"/}"
   echo "wrote $artifacts/build.tar.zst"
 }
 
 # A failed case does not fail this step, because the report decides.
 shard() {
-  local number=${SHARD:-1} shards arguments jobs=${JOBS:-auto} code=0
-  read -ra arguments <<<"${ARGS:-}"
-  unset JOBS
+  local number=${SHARD:-1} shards night file files
   unpack_build
-  shards=$(jq .shards "$root/night/plan.json")
+  night=$root/nights/$(<"$root/night")
+  shards=$(<"$night/shards")
   if ! [[ $number =~ ^[1-9][0-9]{0,2}$ ]] || ((number > shards)); then die 2 "SHARD=$number: make ci-build has planned the shards 1 to $shards"; fi
-  run_forwarding_signals "$night_script" shard "$root/night" $((number - 1)) --jobs "$jobs" "${arguments[@]}" || code=$?
-  pack "shard-$number.tar.zst" "night/shard-$((number - 1))"
-  case $code in 0 | 1 | 4) ;; *) finish "$code" ;; esac
+  nightly shard $((number - 1))
+  if [[ -n ${BUNDLES:-} ]]; then
+    for file in "$night"/*/shard-*/[0-9]*/cases/*/bundle.tar.zst; do install -D -m 644 "$file" "$BUNDLES/${file#"$night"/}" && rm "$file"; done
+  fi
+  files=("$night"/shard-$((number - 1)).* "$night"/*/shard-$((number - 1)))
+  pack "shard-$number.tar.zst" night "${files[@]#"$root"/}"
 }
 
 report() {
-  local archive code=0 report=$artifacts/report comparison errors
+  local file action=report
   unpack_build
-  for archive in "$artifacts"/shard-*.tar.zst; do tar -C "$root" -xf "$archive"; done
-  rm -rf "$report"
-  "$night_script" merge "$root/night" "$root/merged" >/dev/null || code=$?
-  [[ -e $root/merged/latest/summary.md ]] || finish "$code"
-  mv "$(realpath "$root/merged/latest")" "$report"
-  # junit.xml and the printed summary have paths, so they are written again in the final place.
-  "$O2LAB" report "$report" || (($? == 1 || $? == 4))
-  if [[ ${FAIL_ON:-any} == new ]] && ((code <= 1)); then
-    code=0
-    comparison=$("$O2LAB" morning --night "$report" --out "$report/morning.html" --mail) || code=$?
-    # A case that could not run has tested nothing, even if it could not run in the night before either.
-    errors=$(jq '[.cases[] | select(.verdict == "error")] | length' "$report/results.json")
-    if ((errors > 0)); then comparison+=$'\n'"cases without a verdict: $errors" code=$((code ? code : 1)); fi
-    echo "$comparison"
-    printf '\n### Compared with earlier runs\n\n    %s\n' "${comparison//$'\n'/$'\n'    }" >>"$report/summary.md"
-  fi
-  if [[ -n ${GITHUB_STEP_SUMMARY:-} ]]; then cat "$report/summary.md" >>"$GITHUB_STEP_SUMMARY"; fi
-  finish "$code"
+  for file in "$artifacts"/shard-*.tar.zst; do tar -C "$root" -xf "$file"; done
+  cp -a "$state/." "$root/nights"
+  rm -rf "$artifacts/report"
+  # A job without a budget may have no time for reruns and bisections.
+  if [[ -n ${BUDGET:-} ]]; then action=finish; fi
+  nightly "$action" --export "$artifacts/report"
+  for file in "$root"/nights/{histor[y],*.json}; do cp -a "$file" "$state"; done
+  if [[ -n ${GITHUB_STEP_SUMMARY:-} && -e $artifacts/report/summary.md ]]; then cat "$artifacts/report/summary.md" >>"$GITHUB_STEP_SUMMARY"; fi
 }
 
-[[ ${FAIL_ON:-any} =~ ^(any|new)$ ]] || die 2 "FAIL_ON=$FAIL_ON: must be any or new"
 require_own_directory "$root" kernel-config
 require_own_directory "$artifacts/report" results.ktap
-case ${1:-} in
-  build | shard | report) "$1" ;;
+case $step in
+  build) build ;;
+  shard) shard ;;
+  report) report ;;
   *) die 2 'usage: step.sh build|shard|report' ;;
 esac
+exit "$code"

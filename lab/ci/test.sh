@@ -40,7 +40,7 @@ check 'junit.xml has both cases' grep -q '<testsuites .* tests="2" failures="0" 
 check 'the summary of the job is written' grep -q '^## o2lab: 2 passed, 0 failed' "$work/summary"
 job nightly-report "${targets[2]}" 'shard-1 shard-2' FAIL_ON=new
 check 'the report of a night succeeds' test "$code" = 0
-check 'the report of a night has the comparison' grep -q 'Nothing new' "$work/nightly-report/report/summary.md"
+check 'the report of a night has the comparison' grep -q 'nothing new' "$work/nightly-report/report/summary.md"
 for fail_on in any new; do
   job "lost-$fail_on" "${targets[2]}" shard-1 "FAIL_ON=$fail_on"
   check "FAIL_ON=$fail_on: a killed shard fails the report" test "$code" != 0

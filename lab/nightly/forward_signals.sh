@@ -3,11 +3,9 @@
 # Sourced by the scripts of a nightly run.
 
 # run_forwarding_signals COMMAND…: runs COMMAND and returns its exit code. Termination signals are forwarded to COMMAND, and the
-# shell keeps waiting. By default bash would exit at once, while o2lab is still writing its reports. Sets received_signal to the
-# name of the last forwarded signal, or to the empty string.
+# shell keeps waiting. By default bash would exit at once, while o2lab is still writing its reports.
 run_forwarding_signals() {
   local child code signal signalled
-  received_signal=''
   # Job control gives the command its own process group. Without it, bash would make the command ignore Ctrl-C.
   set -m
   "$@" <&0 &
@@ -15,11 +13,11 @@ run_forwarding_signals() {
   set +m
   for signal in INT TERM HUP; do
     # shellcheck disable=SC2064 # expand the child's pid now
-    trap "signalled=1 received_signal=$signal; kill -s $signal $child 2>/dev/null || true" "$signal"
+    trap "signalled=1; kill -s $signal $child 2>/dev/null || true" "$signal"
   done
   # Slurm sends SIGUSR1 shortly before the job's time limit.
   # shellcheck disable=SC2064
-  trap "signalled=1 time_is_up=1 received_signal=TERM; kill -s TERM $child 2>/dev/null || true" USR1
+  trap "signalled=1 time_is_up=1; kill -s TERM $child 2>/dev/null || true" USR1
   while :; do
     signalled='' code=0
     wait "$child" || code=$?

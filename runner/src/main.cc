@@ -20,7 +20,8 @@ Command doctor_command, fuzz_command, sweep_command, build_command, cache_comman
     up_command, shell_command, exec_command, status_command, console_command, gdb_command, down_command,
     fault_command, heal_command, faults_command, cp_command, ssh_config_command, series_command,
     bisect_command, try_command, bench_command, plan_command, merge_command, repro_command, new_case_command,
-    new_bug_command, report_command, history_command, compare_command, morning_command, triage_command;
+    new_bug_command, report_command, history_command, compare_command, morning_command, triage_command,
+    nightly_command;
 
 /// Returns the exit code with which a command reports an error that usually has `code`.
 using ErrorExitCode = int(const std::vector<std::string>& args, int code);
@@ -70,7 +71,9 @@ constexpr CommandRow kCommands[] = {
     {"bisect", bisect_command, "Find the patch that introduced or fixed a failure, even an intermittent one",
      bisect_error_exit_code},
     {"try", try_command, "Test what a posted patch breaks or fixes, and write a reply for the mailing list"},
-    heading("Split nightly runs over hosts"),
+    heading("Test every night"),
+    {"nightly", nightly_command,
+     "Run a table of configurations, report what is new, and name the commit that caused it"},
     {"plan", plan_command,
      "Distribute the cases of a nightly run over shards by their past durations, for `o2lab run --plan`"},
     {"merge", merge_command,
@@ -155,7 +158,7 @@ int main(int argc, char** argv) {
   try {
     return o2lab::run_command_line(argc, argv);
   } catch (const o2lab::Error& error) {
-    fmt::print(stderr, "o2lab: {}\n", error.what());
+    o2lab::print_fatal_error(error);
     return o2lab::exit_code_for(error, {argv + 1, argv + argc});
   } catch (const std::exception& error) {
     fmt::print(stderr, "o2lab: {}\n", error.what());

@@ -53,7 +53,10 @@ fs::path path_in_program_dir(const char* name) {
 bool is_installed() {
   static const bool installed = !installed_data_dir().empty();
   const char* other = std::getenv("O2LAB_ROOT");
-  return installed && (other == nullptr || other[0] == '\0');
+  std::error_code ignored;
+  return installed &&
+         (other == nullptr || other[0] == '\0' ||
+          fs::equivalent(fs::path(other) / "kernel-config", installed_data_dir() / "kernel-config", ignored));
 }
 
 fs::path installed_root() {

@@ -11,7 +11,7 @@
 
 namespace o2lab {
 
-/// Whether this program is an installed one. False if O2LAB_ROOT names another repository.
+/// Whether this program is an installed one. False if O2LAB_ROOT names a repository with other build recipes.
 bool is_installed();
 /// Returns the path of `name` in the directory of this program, which also holds its libraries. The file may
 /// be missing.

@@ -3,11 +3,13 @@
 
 #include <algorithm>
 #include <charconv>
+#include <fstream>
 
 #include "base/leftovers.h"
 #include "base/shell_words.h"
 #include "base/signals.h"
 #include "base/supervisor.h"
+#include "base/valid_text.h"
 #include "caseapi/case_library.h"
 #include "cli/remote_host.h"
 #include "kernel/builds.h"
@@ -49,6 +51,12 @@ std::optional<OriginalCommandLine> original_client_command() {
   }
 }
 
+void print_fatal_error(const Error& error) {
+  fmt::print(stderr, "o2lab: {}\n", error.what());
+  if (const char* file = std::getenv(kErrorFileVariable))
+    std::ofstream(file) << json_text(nlohmann::json{{"kind", name_of(error.kind())}, {"text", error.what()}});
+}
+
 int run_supervised(const std::function<int(const StopFd&)>& command) {
   for (const std::string& leftover : sweep_leftovers()) fmt::print(stderr, "o2lab: {}\n", leftover);
   return run_under_supervisor([&] {
@@ -60,7 +68,7 @@ int run_supervised(const std::function<int(const StopFd&)>& command) {
       const int code = command(signals.stop());
       return code == kInterrupted ? with_signal_code(code) : code;
     } catch (const Error& error) {
-      fmt::print(stderr, "o2lab: {}\n", error.what());
+      print_fatal_error(error);
       return with_signal_code(exit_code(error.kind()));
     }
   });

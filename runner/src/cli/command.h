@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "base/error.h"
 #include "base/installed.h"
 #include "base/paths.h"
 #include "cli/args.h"
@@ -37,6 +38,11 @@ inline constexpr const char* kOriginalCommandVariable = "O2LAB_TYPED";
 /// In the remote process of `o2lab run --connect`, returns the command that the user typed on the client
 /// host. Returns nothing if kOriginalCommandVariable is not set.
 std::optional<OriginalCommandLine> original_client_command();
+
+/// If this environment variable names a file, the error that ends a command is also written there, as a JSON
+/// object with `kind` and `text`.
+inline constexpr const char* kErrorFileVariable = "O2LAB_ERROR_FILE";
+void print_fatal_error(const Error& error);
 
 /// Runs `command` under a supervisor process, which cleans up the child processes that `command` leaves
 /// behind. Returns the exit code. SIGINT and similar signals trigger the StopFd that `command` receives.

@@ -1,29 +1,21 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "cli/last_durations.h"
 
-#include <algorithm>
-
-#include "base/error.h"
-#include "caseapi/case_spec.h"
-#include "report/json.h"
-#include "run/case_times.h"
+#include "report/stored_runs.h"
 
 namespace o2lab {
 
 std::map<std::string, Duration> latest_case_durations(const fs::path& results) {
   std::map<std::string, Duration> out;
-  for (const fs::path& run : recent_run_dirs(results)) {
-    if (std::ranges::all_of(all_cases(),
-                            [&](const RegisteredCase& one) { return out.contains(one.full_name()); }))
-      break;
-    try {
-      for (const CaseResult& one : read_results(run).cases)
-        if (one.verdict != Verdict::skip) out.emplace(one.full_name(), one.waited());
-    } catch (const Error&) {
-      continue;
-    }
-  }
+  for (const StoredTimes& one : times_in_history(history_file_of(results)))
+    out.emplace(one.name, Duration(static_cast<int64_t>(one.host_seconds * 1e9)));
   return out;
+}
+
+std::function<Duration(const RegisteredCase&)> recorded_durations(const RunOptions& options) {
+  return [times = RecordedTimes(options)](const RegisteredCase& one) {
+    return times.expected_duration(one.full_name());
+  };
 }
 
 std::function<Duration(const RegisteredCase&)> durations_by_name(std::map<std::string, Duration> durations) {

@@ -9,15 +9,17 @@
 #include "base/clock.h"
 #include "base/fd.h"
 #include "caseapi/case_spec.h"
+#include "run/case_times.h"
 
 namespace o2lab {
 
-/// Returns the wall-clock duration of each case in the newest run below `results` that contains the case.
-/// Reads only the last 40 runs and skips unreadable ones.
+/// Returns the real time of the last result of each case in the history of the directory `results`.
 std::map<std::string, Duration> latest_case_durations(const fs::path& results);
 
 /// Returns a function that looks up the duration of a case in `durations`, for the scheduler. The function
 /// returns zero for a case that is not in the map.
 std::function<Duration(const RegisteredCase&)> durations_by_name(std::map<std::string, Duration> durations);
+/// The same for the recorded times of a run with these options.
+std::function<Duration(const RegisteredCase&)> recorded_durations(const RunOptions& options);
 
 }  // namespace o2lab

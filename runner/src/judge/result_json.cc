@@ -45,6 +45,7 @@ void to_json(json& out, const Finding& f) {
   if (f.kind != FindingKind::note) out["kind"] = name_of(f.kind);
   if (f.failure != FailureClass::none) out["failure_class"] = name_of(f.failure);
   if (!f.nodes.empty()) out["nodes"] = f.nodes;
+  if (f.of_data) out["of_data"] = true;
   if (f.at) out["ns"] = to_ns(*f.at);
   for (const auto& [key, value] :
        {std::pair("expected", &f.expected), std::pair("seen", &f.seen), std::pair("step", &f.step),
@@ -63,6 +64,7 @@ void from_json(const json& in, Finding& f) {
   if (const auto at = in.find("ns"); at != in.end()) f.at = from_ns(*at);
   f.expected = in.value("expected", "");
   f.seen = in.value("seen", "");
+  f.of_data = in.value("of_data", false);
   f.step = in.value("step", "");
   f.audit = in.value("audit", "");
   f.legacy_text = in.value("legacy_text", "");
@@ -235,12 +237,14 @@ void to_json(json& out, const KernelInfo& k) {
          {"series", k.series},
          {"hash", k.hash}};
   if (!k.description.empty()) out["description"] = k.description;
+  if (!k.commit.empty()) out["commit"] = k.commit;
 }
 void from_json(const json& in, KernelInfo& k) {
   k.flavour = in.at("flavour");
   k.version = in.value("version", "");
   k.source = in.value("source", "");
   k.series = in.value("series", std::vector<std::string>{});
+  k.commit = in.value("commit", "");
   k.hash = in.value("hash", "");
   k.description = in.value("description", "");
 }

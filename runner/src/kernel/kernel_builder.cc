@@ -10,6 +10,7 @@
 #include "base/strings.h"
 #include "kernel/build_request.h"
 #include "kernel/builds.h"
+#include "kernel/source_commit.h"
 
 namespace o2lab {
 
@@ -117,6 +118,9 @@ void KernelBuilder::build(const KernelRef& kernel, BuildVariables variables, std
     variables["KERNEL_LINK"] = kernel.name();
   }
   run_patch_script(repository_, command, variables, stop_, progress);
+  // The user's KERNEL_LINK leaves the usual link at an older build.
+  if (variables.contains(kOnDemandVariable) || build_variable("KERNEL_LINK").empty())
+    record_source_commit(kernel.dir(repository_));
 }
 
 void KernelBuilder::build_prefixes(const std::string& flavour, const std::string& series,

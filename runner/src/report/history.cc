@@ -14,7 +14,6 @@
 #include "report/run_events.h"
 #include "report/summary_line.h"
 #include "report/text.h"
-#include "stats/statistics.h"
 
 namespace o2lab {
 
@@ -136,6 +135,11 @@ bool RunHistory::add(const RunResult& run, const fs::path& run_dir,
       .bind(run.unfinished.empty() ? 1 : 0)
       .run();
   if (db_.changed_row_count() == 0) return false;
+  create_details_tables();
+  db_.prepare("INSERT OR REPLACE INTO kernels VALUES(?,?)")
+      .bind(run.id)
+      .bind(json_text(nlohmann::json(run.kernel)))
+      .run();
   const auto has_host_time = [](const CaseResult& c) { return c.waited() != c.duration(); };
   if (std::any_of(run.cases.begin(), run.cases.end(), has_host_time))
     upgrade_schema(db_, kSchemaVersionWithHostTimeColumn);
@@ -160,6 +164,7 @@ bool RunHistory::add(const RunResult& run, const fs::path& run_dir,
         .run();
     if (db_.changed_row_count() == 0) continue;
     const int64_t id = db_.last_insert_rowid();
+    add_details(id, c, run);
     if (has_host_time(c))
       db_.prepare("UPDATE cases SET host_time_ns = ? WHERE id = ?")
           .bind(int64_t{c.waited().count()})
@@ -209,6 +214,12 @@ void RunHistory::copy_runs_from(const fs::path& other, const fs::path& folder) {
       db_.run("INSERT INTO main.cases SELECT * FROM other.cases WHERE run IN (SELECT id FROM main.runs)");
       std::vector<const char*> tables{"intervals", "times", "reports"};
       if (schema_version(db_, "other") >= kSchemaVersionWithCostsTable) tables.push_back("costs");
+      if (has_details("other")) {
+        create_details_tables();
+        tables.push_back("details");
+        db_.run(
+            "INSERT INTO main.kernels SELECT * FROM other.kernels WHERE run IN (SELECT id FROM main.runs)");
+      }
       for (const char* table : tables)
         db_.run(fmt::format(
             "INSERT INTO main.{0} SELECT * FROM other.{0} WHERE case_id IN (SELECT id FROM main.cases)",
@@ -230,20 +241,39 @@ void RunHistory::read_costs(std::vector<StoredCase>& cases) {
   }
 }
 
-std::map<std::string, Duration> RunHistory::median_case_durations(const std::string& flavour,
-                                                                  const std::string& topology) {
-  constexpr size_t kMaxRuns = 5;
+std::vector<StoredTimes> RunHistory::recent_times(const std::string& flavour, const std::string& topology) {
+  constexpr int kMaxResults = 40;
+  const int64_t version = schema_version(db_);
   Statement found = db_.prepare(fmt::format(
-      "SELECT c.name, coalesce({}, c.duration_ns) FROM cases c JOIN runs r ON c.run = r.id WHERE c.verdict IN ('pass', 'fail') AND c.flavour = ? AND r.topology = ? ORDER BY r.started_ns DESC",
-      schema_version(db_) >= kSchemaVersionWithHostTimeColumn ? "c.host_time_ns" : "NULL"));
-  found.bind(flavour).bind(topology);
-  std::map<std::string, std::vector<double>> last;
+      R"sql(SELECT name, coalesce({}, duration_ns) / 1e9, duration_ns / 1e9, coalesce({}, -1), verdict = 'pass', accel = 'kvm' OR {}
+      FROM (SELECT c.*, r.accel, ROW_NUMBER() OVER (PARTITION BY c.name ORDER BY r.started_ns DESC, c.id DESC) AS back
+            FROM cases c JOIN runs r ON c.run = r.id
+            WHERE c.verdict IN ('pass', 'fail') AND ? IN ('', c.flavour) AND ? IN ('', r.topology)) recent
+      WHERE back <= ? ORDER BY back)sql",
+      version >= kSchemaVersionWithHostTimeColumn ? "host_time_ns" : "NULL",
+      has_details() ? "(SELECT cpu_ns / 1e9 FROM details WHERE case_id = recent.id)" : "NULL",
+      version >= kSchemaVersionWithCostsTable
+          ? fmt::format("EXISTS (SELECT 1 FROM costs WHERE case_id = recent.id AND metric = '{}')",
+                        kUsedKvmMetric)
+          : "0"));
+  found.bind(flavour).bind(topology).bind(kMaxResults);
+  std::vector<StoredTimes> out;
   while (found.step())
-    if (auto& all = last[found.text(0)]; all.size() < kMaxRuns)
-      all.push_back(static_cast<double>(found.integer(1)));
-  std::map<std::string, Duration> out;
-  for (const auto& [name, all] : last) out[name] = Duration(static_cast<int64_t>(median(all)));
+    out.push_back({found.text(0), found.real(1), found.real(2),
+                   found.real(3) < 0 ? std::nullopt : std::optional(found.real(3)), found.integer(4) != 0,
+                   found.integer(5) != 0});
   return out;
+}
+
+void RunHistory::prune(int max_runs) {
+  Transaction transaction(db_);
+  db_.prepare(R"sql(DELETE FROM cases WHERE id IN (SELECT id FROM
+      (SELECT c.id, DENSE_RANK() OVER (PARTITION BY c.name, c.verdict = 'skip' ORDER BY r.started_ns DESC, r.id) AS back
+       FROM cases c JOIN runs r ON c.run = r.id) WHERE back > ?))sql")
+      .bind(max_runs)
+      .run();
+  db_.run("DELETE FROM runs WHERE id NOT IN (SELECT run FROM cases)");
+  transaction.commit();
 }
 
 bool import_run(RunHistory& history, const fs::path& run_dir) {

@@ -43,12 +43,16 @@ class RunHistory {
   /// Results of the cases whose name matches an SQLite GLOB pattern (*, ?, [...]), oldest first.
   std::vector<StoredCase> cases(const std::string& name_pattern, const std::string& run_pattern = "*");
   /// Returns, for each combination of case, kernel flavour and topology, the results from its last `max_runs`
-  /// runs that began before the wall time `before_ns`. The results are ordered oldest first.
+  /// runs that began before the wall time `before_ns`. Skips are counted separately. The results are ordered
+  /// oldest first.
   std::vector<StoredCase> earlier_cases(int64_t before_ns, int max_runs);
-  /// Returns the expected duration of each case on this kernel flavour and topology (RunResult::topology).
-  /// The estimate is the median of its last five runs with a verdict.
-  std::map<std::string, Duration> median_case_durations(const std::string& flavour,
-                                                        const std::string& topology);
+  /// Returns the times of the last results with a verdict of each case, newest first. `flavour` and
+  /// `topology` (RunResult::topology) select the results; an empty text selects all.
+  std::vector<StoredTimes> recent_times(const std::string& flavour, const std::string& topology);
+  /// Returns the kernel of a run with its commit and patches; empty for a run that an older release stored.
+  KernelInfo kernel_of_run(const std::string& id);
+  /// Deletes all but the results of the last `max_runs` runs of each case.
+  void prune(int max_runs);
   /// Ids of the runs that match an SQLite GLOB pattern, oldest first.
   std::vector<std::string> run_ids_matching(const std::string& pattern);
   /// All runs, oldest first.
@@ -60,6 +64,10 @@ class RunHistory {
  private:
   std::vector<StoredCase> read_cases(Statement& found);
   void read_costs(std::vector<StoredCase>& cases);
+  bool has_details(const std::string& database = "main");
+  void create_details_tables();
+  void add_details(int64_t case_id, const CaseResult& result, const RunResult& run);
+  void read_details(std::vector<StoredCase>& cases);
   Database db_;
 };
 

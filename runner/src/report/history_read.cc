@@ -161,6 +161,7 @@ std::vector<StoredCase> RunHistory::read_cases(Statement& found) {
     out.push_back(std::move(one));
   }
   read_costs(out);
+  read_details(out);
   return out;
 }
 
@@ -176,7 +177,7 @@ std::vector<StoredCase> RunHistory::earlier_cases(int64_t before_ns, int max_run
   Statement found = db_.prepare(fmt::format(
       R"sql(SELECT {}
       FROM (SELECT n.id AS id,
-                   DENSE_RANK() OVER (PARTITION BY n.name, n.flavour, m.topology
+                   DENSE_RANK() OVER (PARTITION BY n.name, n.flavour, m.topology, n.verdict = 'skip'
                                       ORDER BY m.started_ns DESC, m.id) AS back
             FROM cases n JOIN runs m ON n.run = m.id WHERE m.started_ns < ?) near
       JOIN cases c ON c.id = near.id JOIN runs r ON c.run = r.id

@@ -49,12 +49,34 @@ TEST_F(HistoryTest, StoresARun) {
   EXPECT_EQ(cases[0].intervals, run(1).cases[2].intervals);
 }
 
+double host_seconds_of(RunHistory& history, const std::string& name) {
+  for (const StoredTimes& one : history.recent_times("lab", "three-node"))
+    if (one.name == name) return one.host_seconds;
+  return 0;
+}
+
+TEST_F(HistoryTest, KeepsFindingsAndTheCommitWhenCopiedAndPruned) {
+  RunHistory history(file_);
+  RunResult last = run(3);
+  last.kernel.commit = "abc";
+  last.cases[2].messages = {{.text = "record 1234 is lost", .kind = FindingKind::check, .of_data = true}};
+  for (const RunResult& one : {run(1), run(2), last}) add(history, one);
+  RunHistory copy(dir_ / "copy.db");
+  copy.copy_runs_from(file_, dir_);
+  copy.prune(1);
+  EXPECT_THAT(copy.run_ids_matching("*"), ElementsAre(last.id));
+  EXPECT_EQ(copy.kernel_of_run(last.id), last.kernel);
+  const StoredFinding finding = copy.cases(last.cases[2].full_name()).at(0).findings.at(0);
+  EXPECT_EQ(finding.id.what, "record # is lost");
+  EXPECT_TRUE(finding.of_data);
+}
+
 TEST_F(HistoryTest, DurationsUseHostTime) {
   RunHistory history(file_);
   RunResult one = run(1);
   one.cases[2].host_time = 9s;
   add(history, one);
-  EXPECT_EQ(history.median_case_durations("lab", "three-node").at(one.cases[2].full_name()), 9s);
+  EXPECT_EQ(host_seconds_of(history, one.cases[2].full_name()), 9);
 }
 
 TEST_F(HistoryTest, StoresARunOnce) {
@@ -183,7 +205,7 @@ TEST_F(HistoryTest, SchemaIsUpgradedOnlyWhenAWriteNeedsIt) {
   for (CaseResult& one : old.cases) one.host_time = {};
   newer.cases[0].host_time = 1234ms;
   add(history, old);
-  EXPECT_FALSE(history.median_case_durations("lab", "three-node").empty());
+  EXPECT_FALSE(history.recent_times("lab", "three-node").empty());
   RunHistory copy(dir_ / "copy.db");
   copy.copy_runs_from(file_, dir_);
   EXPECT_THAT(copy.cases("*"), SizeIs(old.cases.size()));
@@ -236,10 +258,8 @@ TEST_F(HistoryTest, UpgradesOlderDatabase) {
       db.run(undo);
   }
   RunHistory history(file_);
-  const auto duration = [&] {
-    return history.median_case_durations("lab", "three-node").at("Fencing.NodeThatLosesOnlyItsHeartbeatDisk");
-  };
-  EXPECT_EQ(duration(), 25s) << "runs of then have no host time";
+  const auto duration = [&] { return host_seconds_of(history, "Fencing.NodeThatLosesOnlyItsHeartbeatDisk"); };
+  EXPECT_EQ(duration(), 25) << "runs of then have no host time";
   EXPECT_THAT(history.cases("*"), SizeIs(12));
   EXPECT_TRUE(add(history, run(3)));
   EXPECT_THAT(history.stored_runs(), SizeIs(3));

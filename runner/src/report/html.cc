@@ -55,6 +55,7 @@ std::string kernel_text(const KernelInfo& k) {
   std::string out = kernel_label(k.flavour, k.description);
   if (!k.version.empty()) out += (out.empty() ? "" : ", ") + k.version;
   if (!k.source.empty()) out += " (" + k.source + ")";
+  if (!k.commit.empty()) out += ", commit " + k.commit;
   return out;
 }
 

@@ -18,14 +18,6 @@ namespace {
 
 constexpr size_t kMaxMarkdownItems = 50;
 
-/// Returns the text as a code span of one line. Markdown interprets nothing in a code span, so the
-/// output of a node cannot become a link, an image or a mention.
-std::string markdown_code(const std::string& text) {
-  std::string line = to_truncated_line(strip_terminal_escapes(text), 300);
-  std::ranges::replace(line, '`', '\'');
-  return line.empty() ? "" : "`" + line + "`";
-}
-
 std::string markdown_list(const char* title, const std::vector<std::string>& items) {
   if (items.empty()) return "";
   std::string out = fmt::format("\n### {}\n\n", title);
@@ -39,6 +31,7 @@ std::vector<std::string> markdown_setup_items(const RunResult& run) {
   std::vector<std::string> out;
   const RunSetupDescription setup = describe_run_setup(run);
   for (const auto& line : setup.kernels) out.push_back("Kernel: " + markdown_code(line.with_cases()));
+  if (!run.kernel.commit.empty()) out.push_back("Commit: " + markdown_code(run.kernel.commit));
   for (const auto& line : setup.clusters) out.push_back("Cluster: " + markdown_code(line.with_cases()));
   out.push_back("Accelerator: " + markdown_code(run.accel));
   out.push_back("Duration: " + run_duration_text(run));
@@ -46,6 +39,12 @@ std::vector<std::string> markdown_setup_items(const RunResult& run) {
 }
 
 }  // namespace
+
+std::string markdown_code(const std::string& text, size_t max_bytes) {
+  std::string line = to_truncated_line(strip_terminal_escapes(text), max_bytes);
+  std::ranges::replace(line, '`', '\'');
+  return line.empty() ? "" : "`" + line + "`";
+}
 
 std::string markdown_summary(const RunResult& run) {
   std::vector<std::string> problems, failed, expected, known, skipped;

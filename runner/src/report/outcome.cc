@@ -58,6 +58,12 @@ bool is_skipped_for_budget(const CaseResult& result) {
   return reason == kNotStartedForBudgetReason || reason == kInterruptedByBudgetReason;
 }
 
+bool is_skipped_by_end_of_run(const CaseResult& result, const RunResult& run) {
+  if (result.verdict != Verdict::skip || result.messages.empty()) return false;
+  const std::string& reason = result.messages.front().text;
+  return is_skipped_for_budget(result) || reason == "interrupted" || reason == run.unfinished;
+}
+
 void store_rate_result(RunResult& run, const RateEstimator& question) {
   run.answers = question.summary_lines();
   run.statistics["question"] = question.json();

@@ -15,10 +15,12 @@
 namespace o2lab {
 
 /// The skip reasons of the cases that did not fit into the time of `o2lab run --budget`. They are read from
-/// stored runs, also by lab/nightly/lib/journal.jq, so they must not change.
+/// stored runs, so they must not change.
 inline constexpr const char* kNotStartedForBudgetReason = "not started: the time budget is used up";
 inline constexpr const char* kInterruptedByBudgetReason = "interrupted: the time budget is used up";
 bool is_skipped_for_budget(const CaseResult& result);
+/// True if the case was skipped because its run ended early, and not for a reason of its own.
+bool is_skipped_by_end_of_run(const CaseResult& result, const RunResult& run);
 
 /// Stores in the run the failure rates that `o2lab run --until-confident` estimated, as summary lines and as
 /// JSON.

@@ -43,12 +43,19 @@ bool is_shard_or_already_merged(const fs::path& run_dir) {
          !Journal::read_request(run_dir).nightly_plan_id.empty();
 }
 
-RunHistory open_history(const fs::path& results) {
+fs::path history_file_of(const fs::path& results) {
   std::error_code error;
   const fs::path default_dir = default_results_dir(repository_root());
-  if (fs::weakly_canonical(results, error) == fs::weakly_canonical(default_dir, error)) return RunHistory();
+  return fs::weakly_canonical(results, error) == fs::weakly_canonical(default_dir, error)
+             ? RunHistory::default_file()
+             : results / kHistoryFileName;
+}
+
+RunHistory open_history(const fs::path& results) {
+  const fs::path file = history_file_of(results);
+  if (file == RunHistory::default_file()) return RunHistory();
+  std::error_code error;
   if (!fs::is_directory(results, error)) fail(ErrorKind::input, "{}: no such directory", results.native());
-  const fs::path file = results / kHistoryFileName;
   const bool is_new = !fs::exists(file, error);
   RunHistory out(file);
   if (is_new) out.copy_runs_from(RunHistory::default_file(), results);

@@ -25,6 +25,8 @@ bool is_shard_or_already_merged(const fs::path& run_dir);
 /// the nightly report. When that file is created, the directory's runs are copied into it from the default
 /// database. Throws ErrorKind::input if the directory does not exist.
 RunHistory open_history(const fs::path& results);
+/// Returns the file that open_history() would open. The file need not exist.
+fs::path history_file_of(const fs::path& results);
 /// Opens the history database that belongs to a command-line argument. If `run_argument` is a run directory
 /// whose parent directory has a history.db, opens that file. Otherwise returns open_history(results).
 RunHistory open_history_for_run(const std::string& run_argument, const fs::path& results);

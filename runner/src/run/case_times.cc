@@ -5,10 +5,16 @@
 #include <functional>
 
 #include "base/error.h"
+#include "base/once_cache.h"
+#include "base/paths.h"
 #include "base/strings.h"
 #include "base/user_text.h"
+#include "bugs/bug.h"
 #include "caseapi/case_stacks.h"
-#include "report/json.h"
+#include "kernel/custom_kernels.h"
+#include "report/stored_runs.h"
+#include "stats/statistics.h"
+#include "suite/test_result.h"
 #include "vm/node_clock.h"
 #include "worker/lab_context.h"
 
@@ -16,24 +22,36 @@ namespace o2lab {
 
 namespace {
 
-/// Returns the recent runs on the same topology, newest first. Other timeouts give other lab times.
-std::vector<RunResult> recent_runs_like(const RunOptions& options) {
-  std::vector<RunResult> runs;
-  for (const fs::path& dir : recent_run_dirs(options.results_dir)) {
-    try {
-      RunResult run = read_results(dir);
-      if (run.topology == stored_topology_name(options.topology)) runs.push_back(std::move(run));
-    } catch (const Error&) {
-      continue;  // the run has not finished
-    }
-  }
-  for (RunResult& run : runs)
-    std::erase_if(run.cases, [&](const CaseResult& one) { return one.flavour != options.flavour; });
-  return runs;
+Duration duration_of_seconds(double seconds) {
+  return std::chrono::duration_cast<Duration>(std::chrono::duration<double>(seconds));
 }
 
-bool used_kvm(const RunResult& run, const CaseResult& result) {
-  return run.accel == name_of(Accel::kvm) || result.facts.contains(kUsedKvmMetric);
+/// Returns `one_run` of each bug.toml, by the name of the reproducer.
+std::map<std::string, Duration> times_of_reproducers(const fs::path& repository) {
+  std::map<std::string, Duration> out;
+  for (const std::string& id : bug_ids(repository)) {
+    try {
+      const Bug bug = load_bug(repository, id, BugReferences::unchecked);
+      out.emplace(bug.case_name, bug.trial_duration);
+    } catch (const Error&) {
+      continue;  // a run warns of an invalid record
+    }
+  }
+  return out;
+}
+
+/// These cases compute all the time, and look for races.
+bool is_fuzzer_or_suite(const CaseSpec& spec) {
+  return spec.suite == "Fuzz" || spec.suite == kExternalSuiteName;
+}
+
+void add_second_cpu(const RunOptions& options, const RegisteredCase& one) try {
+  const Topology topology = topology_of_case(one.spec, options.topology);
+  if (topology.vcpus == 1 && topology.requirements.cpus == 0 &&
+      too_many_cpus_reason(load_kernel(options.repository, options.flavour), 2).empty())
+    modify_case(one.full_name(), [](CaseSpec& spec) { spec.requirements.cpus = 2; });
+} catch (const Error&) {
+  // If the case runs at all, its attempt reports the error.
 }
 
 }  // namespace
@@ -69,39 +87,56 @@ CaseTimesByName read_case_times(const fs::path& repository) {
   return out;
 }
 
-std::vector<fs::path> recent_run_dirs(const fs::path& results) {
-  std::vector<fs::path> runs;
-  std::error_code error;
-  for (const auto& entry : fs::directory_iterator(results, error))
-    if (entry.is_directory() && !entry.is_symlink()) runs.push_back(entry.path());
-  for (const std::string& run : split_lines(read_file_or_empty(results / "earlier-runs")))
-    runs.push_back(results / run);
-  // Run directories are named after their start time in UTC, so the names sort by age.
-  std::ranges::sort(runs, std::greater(), [](const fs::path& run) { return run.filename(); });
-  // Without this limit, o2lab could read all stored runs at every start.
-  constexpr size_t kMaxRuns = 40;
-  if (runs.size() > kMaxRuns) runs.resize(kMaxRuns);
-  return runs;
+std::vector<StoredTimes> times_in_history(const fs::path& history_file, const std::string& flavour,
+                                          const std::string& topology) try {
+  if (std::error_code error; !fs::exists(history_file, error)) return {};
+  return RunHistory(history_file).recent_times(flavour, topology);
+} catch (const Error&) {
+  return {};
 }
 
-CaseTimesByName times_measured_in(const std::vector<RunResult>& runs) {
+RecordedTimes::RecordedTimes(const fs::path& repository, const fs::path& history_file,
+                             const std::string& flavour, const std::string& topology) {
+  const auto add_medians = [this](const std::vector<StoredTimes>& results) {
+    constexpr size_t kMaxResults = 5;
+    std::map<std::string, std::vector<double>> last;
+    for (const StoredTimes& one : results)
+      if (last[one.name].size() < kMaxResults) last[one.name].push_back(one.host_seconds);
+    for (const auto& [name, seconds] : last) durations_.emplace(name, duration_of_seconds(median(seconds)));
+  };
+  add_medians(times_in_history(history_file, flavour, stored_topology_name(topology)));
+  add_medians(times_in_history(history_file));
+  for (const auto& [name, times] : read_case_times(repository))
+    durations_.emplace(name, duration_of_seconds(times.seconds_with_tcg()));
+}
+
+RecordedTimes::RecordedTimes(const RunOptions& options)
+    : RecordedTimes(options.repository, history_file_of(options.results_dir), options.flavour,
+                    options.topology) {}
+
+Duration RecordedTimes::expected_duration(const std::string& name) const {
+  for (const std::string& key : {name, name.substr(0, name.find('/'))})
+    if (const auto found = durations_.find(key); found != durations_.end()) return found->second;
+  if (!name.starts_with("Bug.")) return Duration::zero();
+  static OnceCache<fs::path, std::map<std::string, Duration>> cache;
+  const std::map<std::string, Duration>& reproducers = cache.get(repository_root(), times_of_reproducers);
+  const auto found = reproducers.find(name.substr(0, name.find('/')));
+  return found == reproducers.end() ? Duration::zero() : found->second;
+}
+
+CaseTimesByName times_measured_in(const std::vector<StoredTimes>& results) {
   CaseTimesByName times;
-  for (const RunResult& run : runs)
-    for (const CaseResult& one : run.cases) {
-      const auto cpu = one.facts.find("node_cpu_seconds");
-      if (one.verdict == Verdict::pass && cpu != one.facts.end() && !used_kvm(run, one))
-        times.emplace(one.full_name(), CaseTimes{one.nodes, to_seconds(one.duration()), cpu->second});
-    }
+  for (const StoredTimes& one : results)
+    if (one.passed && one.cpu_seconds && !one.used_kvm)
+      times.emplace(one.name, CaseTimes{.lab_seconds = one.lab_seconds, .cpu_seconds = *one.cpu_seconds});
   return times;
 }
 
 std::set<std::string> cases_faster_with_kvm(const CaseTimesByName& times,
-                                            const std::vector<RunResult>& runs) {
+                                            const std::vector<StoredTimes>& results) {
   std::map<std::string, double> measured_with_kvm;
-  for (const RunResult& run : runs)
-    for (const CaseResult& one : run.cases)
-      if (one.verdict == Verdict::pass && used_kvm(run, one))
-        measured_with_kvm.emplace(one.full_name(), to_seconds(one.duration()));
+  for (const StoredTimes& one : results)
+    if (one.passed && one.used_kvm) measured_with_kvm.emplace(one.name, one.lab_seconds);
   std::set<std::string> out;
   for (const auto& [name, one] : times) {
     const auto measured = measured_with_kvm.find(name);
@@ -113,17 +148,23 @@ std::set<std::string> cases_faster_with_kvm(const CaseTimesByName& times,
 }
 
 void choose_accelerators(RunOptions& options) {
-  options.probed_accel = resolve(options.accel);
-  if (options.accel != Accel::automatic || options.probed_accel->accel != Accel::kvm || options.clock ||
+  if (!options.probed_accel) options.probed_accel = resolve(options.accel);
+  if (options.probed_accel->accel != Accel::kvm) return;
+  for (const RegisteredCase& one : all_cases())
+    if (is_fuzzer_or_suite(one.spec)) add_second_cpu(options, one);
+  if (options.accel != Accel::automatic || options.clock ||
       default_clock_speed(Accel::tcg, options.libvirt_uri).is_real_time())
     return;
-  const std::vector<RunResult> runs = recent_runs_like(options);
+  const std::vector<StoredTimes> runs = times_in_history(
+      history_file_of(options.results_dir), options.flavour, stored_topology_name(options.topology));
   CaseTimesByName preferred = times_measured_in(runs), fallback = read_case_times(options.repository);
   // Where the table applies, it keeps the choice independent of the load on the host.
   if (options.flavour == "stock" && stored_topology_name(options.topology) == kKernelDefaultsTopology)
     preferred.swap(fallback);
   preferred.merge(fallback);
   options.kvm_cases = cases_faster_with_kvm(preferred, runs);
+  for (const RegisteredCase& one : all_cases())
+    if (is_fuzzer_or_suite(one.spec)) options.kvm_cases->insert(one.full_name());
 }
 
 }  // namespace o2lab

@@ -10,6 +10,7 @@
 
 #include "base/fd.h"
 #include "judge/result.h"
+#include "stats/stored_case.h"
 #include "worker/run_options.h"
 
 namespace o2lab {
@@ -31,19 +32,37 @@ using CaseTimesByName = std::map<std::string, CaseTimes>;
 /// malformed line.
 CaseTimesByName read_case_times(const fs::path& repository);
 
-/// Returns the directories of the last 40 runs below `results`, newest first. The file `earlier-runs` in
-/// `results` can list more of them, one relative path per line.
-std::vector<fs::path> recent_run_dirs(const fs::path& results);
+/// Returns the results of RunHistory::recent_times(), or none if the file is missing or unreadable.
+std::vector<StoredTimes> times_in_history(const fs::path& history_file, const std::string& flavour = "",
+                                          const std::string& topology = "");
 
-/// Returns the times of the newest pass of each case under TCG. `runs` is sorted newest first.
-CaseTimesByName times_measured_in(const std::vector<RunResult>& runs);
+/// The one store of the times of cases: the history, and then cases/times.tsv.
+class RecordedTimes {
+ public:
+  /// `topology` is RunOptions::topology.
+  RecordedTimes(const fs::path& repository, const fs::path& history_file, const std::string& flavour,
+                const std::string& topology);
+  explicit RecordedTimes(const RunOptions& options);
 
-/// Returns the cases that are faster with KVM, except those whose newest pass under KVM in `runs` took longer
-/// than the estimate for TCG.
-std::set<std::string> cases_faster_with_kvm(const CaseTimesByName& times, const std::vector<RunResult>& runs);
+  /// Returns the median real time of the last five results, preferably on the same kernel and topology, or
+  /// else the estimate from the table. An unknown variant has the time of its case. Zero means unknown.
+  Duration expected_duration(const std::string& name) const;
+  const std::map<std::string, Duration>& expected_durations() const { return durations_; }
+
+ private:
+  std::map<std::string, Duration> durations_;
+};
+
+/// Returns the times of the newest pass of each case under TCG. `results` is sorted newest first.
+CaseTimesByName times_measured_in(const std::vector<StoredTimes>& results);
+
+/// Returns the cases that are faster with KVM, except those whose newest pass under KVM in `results` took
+/// longer than the estimate for TCG.
+std::set<std::string> cases_faster_with_kvm(const CaseTimesByName& times,
+                                            const std::vector<StoredTimes>& results);
 
 /// Probes KVM once for all workers. If the user has left both the accelerator and the clock to the lab and
-/// KVM is usable, also decides which cases use it.
+/// KVM is usable, also decides which cases use it. Under KVM, the fuzzer and external suites get two CPUs.
 void choose_accelerators(RunOptions& options);
 
 }  // namespace o2lab

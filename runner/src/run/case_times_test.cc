@@ -5,6 +5,8 @@
 
 #include "base/error.h"
 #include "base/temporary_dir.h"
+#include "campaign/fuzz_trials.h"
+#include "caseapi/case_stacks.h"
 #include "worker/lab_context.h"
 
 namespace o2lab::case_times_test {
@@ -19,15 +21,11 @@ CaseTimesByName read(const std::string& text) {
   return read_case_times(dir.path());
 }
 
-RunResult run_of(const char* accel, Duration lab_time, double cpu_seconds) {
-  RunResult run;
-  run.accel = accel;
-  CaseResult& one = run.cases.emplace_back();
-  one.suite = "S";
-  one.name = "Busy";
-  one.ended = one.started + lab_time;
-  one.add_metric("node_cpu_seconds", cpu_seconds);
-  return run;
+StoredTimes run_of(const std::string& accel, Duration lab_time, double cpu_seconds) {
+  return {.name = "S.Busy",
+          .lab_seconds = to_seconds(lab_time),
+          .cpu_seconds = cpu_seconds,
+          .used_kvm = accel == "kvm"};
 }
 
 TEST(CaseTimes, ReadsATableSavedOnWindows) {
@@ -57,20 +55,28 @@ TEST(CaseTimes, AreMeasuredInTheNewestRunWithTcg) {
   EXPECT_EQ(times.cpu_seconds, 50);
 }
 
-TEST(CaseTimes, RecentRunsIncludeTheListedEarlierOnes) {
+TEST(CaseTimes, FuzzerGetsKvmAndTwoCpusOnlyIfKvmWorks) {
   const TemporaryDir dir{testing::TempDir()};
-  fs::create_directory(dir.path() / "20300103");
-  write_file(dir.path() / "earlier-runs", "../z/20300101\n../a/20300102\n");
-  EXPECT_THAT(recent_run_dirs(dir.path()), ElementsAre(dir.path() / "20300103", dir.path() / "../a/20300102",
-                                                       dir.path() / "../z/20300101"));
+  fs::create_directories(dir.path() / "build/kernel/lab");
+  for (const char* file : {"vmlinux", "modules.erofs", "release", "build.json"})
+    write_file(dir.path() / "build/kernel/lab" / file, "{}");
+  const std::string name = kFuzzSearchCase + register_fuzz_cases("ocfs2");
+  RunOptions options;
+  options.repository = options.results_dir = dir.path();
+  const auto cpus_with = [&](Accel accel) {
+    options.probed_accel = {accel, ""};
+    choose_accelerators(options);
+    return topology_of_case(find_case(name)->spec, "").vcpus;
+  };
+  EXPECT_EQ(cpus_with(Accel::tcg), 1);
+  EXPECT_EQ(cpus_with(Accel::kvm), 2);
+  EXPECT_TRUE(options.kvm_cases.value().contains(name));
 }
 
 TEST(CaseTimes, CaseThatWasSlowerWithKvmReturnsToTcg) {
   const CaseTimesByName times{{"S.Busy", {3, 60, 50}}};
   EXPECT_THAT(cases_faster_with_kvm(times, {run_of("kvm", 20s, 5)}), ElementsAre("S.Busy"));
-  RunResult mixed = run_of("kvm+tcg", 58s, 5);
-  mixed.cases[0].add_metric(kUsedKvmMetric, 1);
-  EXPECT_THAT(cases_faster_with_kvm(times, {mixed}), IsEmpty());
+  EXPECT_THAT(cases_faster_with_kvm(times, {run_of("kvm", 58s, 5)}), IsEmpty());
 }
 
 }  // namespace o2lab::case_times_test

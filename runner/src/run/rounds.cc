@@ -6,10 +6,24 @@
 
 namespace o2lab {
 
-Duration Rounds::estimated_duration(const RegisteredCase* one) const {
-  if (const auto measured = measured_durations_.find(one); measured != measured_durations_.end())
-    return measured->second;
+Duration Rounds::recorded_duration(const RegisteredCase* one) const {
   return options_.expected_duration ? options_.expected_duration(*one) : Duration::zero();
+}
+
+double Rounds::measured_slowdown() const {
+  // Both sums start above zero, because the first short case also pays for a checkpoint.
+  Duration measured = 20s, recorded = 20s;
+  const auto add = [&](const RegisteredCase* one, Duration took) {
+    if (recorded_duration(one) == Duration::zero()) return;
+    measured += took;
+    recorded += recorded_duration(one);
+  };
+  for (const auto& [one, took] : measured_durations_) add(one, took);
+  const double of_ended = to_seconds(measured) / to_seconds(recorded);
+  for (const Running& one : running_)
+    if (const Duration so_far = Clock::now() - one.since; so_far > recorded_duration(one.slot.one) * of_ended)
+      add(one.slot.one, so_far);
+  return to_seconds(measured) / to_seconds(recorded);
 }
 
 void Rounds::refill_waiting_cases() {
@@ -20,7 +34,7 @@ void Rounds::refill_waiting_cases() {
   };
   std::erase_if(waiting_, is_settled);
   const auto sort_key = [this](const RegisteredCase* one) {
-    const Duration known = options_.expected_duration ? options_.expected_duration(*one) : Duration::zero();
+    const Duration known = recorded_duration(one);
     return std::tuple(known != Duration::zero(), -known, !one->spec.takes_long, -one->spec.nodes);
   };
   for (; waiting_.empty() && started_rounds_ < options_.rounds && !std::ranges::all_of(cases_, is_settled);
@@ -71,6 +85,12 @@ double Rounds::average_busy_workers() const {
 }
 
 std::optional<Duration> Rounds::time_left() const {
+  const auto estimated_duration = [this, slowdown = measured_slowdown()](const RegisteredCase* one) {
+    const auto measured = measured_durations_.find(one);
+    return measured != measured_durations_.end()
+               ? measured->second
+               : std::chrono::duration_cast<Duration>(recorded_duration(one) * slowdown);
+  };
   Duration known = Duration::zero();
   int known_cases = 0;
   for (const RegisteredCase* one : cases_) {

@@ -61,7 +61,9 @@ class Rounds {
     TimePoint since;
   };
   void refill_waiting_cases();
-  Duration estimated_duration(const RegisteredCase* one) const;
+  Duration recorded_duration(const RegisteredCase* one) const;
+  /// Returns how many times longer than recorded the cases of this run take.
+  double measured_slowdown() const;
   bool has_result(const RegisteredCase* one, unsigned round) const {
     return options_.has_result && options_.has_result(*one, round);
   }

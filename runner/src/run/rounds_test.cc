@@ -123,5 +123,13 @@ TEST(Rounds, EstimateGrowsIfFewerCasesFitInParallel) {
   EXPECT_EQ(rounds.time_left(), 190s) << "nineteen trials of 10 s, one after another";
 }
 
+TEST(Rounds, EstimateFollowsTheSpeedOfThisHost) {
+  Rounds rounds({&kFive, &kFresh, &kShort},
+                {.expected_duration = [](const RegisteredCase&) -> Duration { return 200s; }});
+  EXPECT_EQ(next(rounds), "five 0");
+  rounds.on_end("S.five", 0, 1400s);
+  EXPECT_NEAR(to_seconds(rounds.time_left().value()), 2800, 280);
+}
+
 }  // namespace rounds_test
 }  // namespace o2lab

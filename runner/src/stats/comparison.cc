@@ -16,6 +16,13 @@ struct CaseSamples {
   int ran = 0;
   int failed = 0;
   std::map<std::string, std::vector<double>> seconds;
+  std::vector<StoredCase> stored;
+
+  CaseResults results() const {
+    CaseResults out;
+    for (const StoredCase& one : stored) out.push_back(&one);
+    return out;
+  }
 };
 
 using SamplesByCase = std::map<CaseKey, CaseSamples>;
@@ -26,6 +33,7 @@ SamplesByCase group_by_case(const std::vector<CaseResultSample>& samples) {
     if (s.verdict == "skip" || s.verdict == "error") continue;  // no verdict on the kernel
     CaseSamples& side = out[{s.name, s.flavour, s.topology}];
     ++side.ran;
+    side.stored.emplace_back(s.stored).verdict = s.verdict;
     if (s.verdict != "pass") {
       ++side.failed;
       continue;
@@ -154,7 +162,11 @@ std::string RunSetComparison::multiple_testing_text() const {
       significant_corrected == 0 ? "none" : std::to_string(significant_corrected));
 }
 
-RunSetComparison compare(const std::vector<CaseResultSample>& a, const std::vector<CaseResultSample>& b) {
+RunSetComparison compare(const std::vector<CaseResultSample>& a, const std::vector<CaseResultSample>& b,
+                         const BugRateLookup& bug_rate) {
+  CaseResults baseline;
+  for (const CaseResultSample& sample : a) baseline.push_back(&sample.stored);
+  const NoveltyContext context{bug_rate, bugs_in_last_results(baseline)};
   RunSetComparison out;
   const SamplesByCase one = group_by_case(a), other = group_by_case(b);
   const BaselineCaseMatcher pairing(one, other);
@@ -172,7 +184,10 @@ RunSetComparison compare(const std::vector<CaseResultSample>& a, const std::vect
     const ComparedVerdict verdict{
         what,      before.ran,   before.failed,
         after.ran, after.failed, fisher_exact_p_value(before.failed, before.ran, after.failed, after.ran)};
-    if (before.failed == 0 && after.failed > 0) out.new_failures.push_back(verdict);
+    if (const std::vector<FindingStanding> findings =
+            classify_findings(before.results(), after.results(), context);
+        !findings.empty() && findings.front().novelty == Novelty::is_new)
+      out.new_failures.emplace_back(verdict).new_finding = findings.front().finding.summary;
     if (before.failed > 0 && after.failed == 0) out.fixed.push_back(verdict);
     for (const auto& [name, seconds] : after.seconds)
       if (const auto earlier = before.seconds.find(name); earlier != before.seconds.end())

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "stats/new_findings.h"
 #include "stats/statistics.h"
 
 namespace o2lab {
@@ -16,6 +17,7 @@ struct CaseResultSample {
   std::vector<std::pair<std::string, double>> interval_seconds;  ///< duration of each measured interval
   std::string flavour = {};                                      ///< kernel flavour
   std::string topology = {};                                     ///< topology, which sets the timeouts
+  StoredCase stored = {};                                        ///< has the findings
 };
 
 /// A case that occurs in both compared sets of results. Normally both sets ran it on the same kernel flavour
@@ -47,6 +49,7 @@ struct ComparedInterval : ComparedCase {
 struct ComparedVerdict : ComparedCase {
   int a_ran = 0, a_failed = 0, b_ran = 0, b_failed = 0;
   double p_value = 1;  ///< p-value of the difference between the two failure rates (Fisher's exact test)
+  std::string new_finding = {};
 };
 
 /// The typical relative change of duration over all cases that occur in both compared sets of results. Each
@@ -64,7 +67,7 @@ struct OverallDurationChange {
 struct RunSetComparison {
   std::vector<OverallDurationChange> overall;
   std::vector<ComparedInterval> intervals;
-  std::vector<ComparedVerdict> new_failures;  ///< cases that never failed in set a, but failed in set b
+  std::vector<ComparedVerdict> new_failures;  ///< cases with a new finding in set b
   std::vector<ComparedVerdict> fixed;         ///< cases that failed in set a, but never in set b
   int common_case_count = 0;                  ///< number of cases that ran in both sets
   std::vector<std::string> cases_only_in_a, cases_only_in_b;  ///< cases that ran in only one set
@@ -82,6 +85,7 @@ inline constexpr const char* kWholeCaseIntervalName = "whole case";
 
 /// Compares the results `b` with the baseline `a`. Durations are taken only from cases that passed. The total
 /// duration of a case is compared like any other interval, under the name kWholeCaseIntervalName.
-RunSetComparison compare(const std::vector<CaseResultSample>& a, const std::vector<CaseResultSample>& b);
+RunSetComparison compare(const std::vector<CaseResultSample>& a, const std::vector<CaseResultSample>& b,
+                         const BugRateLookup& bug_rate = {});
 
 }  // namespace o2lab

@@ -8,6 +8,7 @@
 
 #include "judge/cost_metrics.h"
 #include "judge/failure_signature.h"
+#include "judge/finding_id.h"
 #include "judge/result.h"
 
 namespace o2lab {
@@ -46,6 +47,16 @@ struct FirstSeenKernelReport {
   std::string started;  ///< start time of the run, in ISO 8601
 };
 
+/// A finding that has failed a stored case.
+struct StoredFinding {
+  FindingId id;
+  std::string summary = {};
+  bool of_data = false;  ///< data is lost or damaged
+};
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(StoredFinding, id, summary, of_data)
+/// Returns at least one finding for the verdict fail, the most severe first, and none for any other verdict.
+std::vector<StoredFinding> findings_to_store(const CaseResult& result);
+
 /// Result of one case in one run.
 struct StoredCase {
   int64_t id = 0;
@@ -67,10 +78,24 @@ struct StoredCase {
   Duration duration{};
   std::vector<Interval> intervals;
   std::vector<StoredKernelReport> kernel_reports;
-  MetricValues costs;  ///< empty unless the case measures costs
+  MetricValues costs;        ///< empty unless the case measures costs
+  bool has_details = false;  ///< false if an older release stored the result, without the following fields
+  std::vector<StoredFinding> findings;
+  std::map<std::string, std::string> known_bugs;  ///< see CaseResult
+  std::vector<std::string> retry_reasons;
+  uint64_t seed = 0;
+  bool was_cut_off = false;  ///< skipped because the run ended early
   bool failed() const { return verdict == "fail" || verdict == "error"; }
   /// True if the result says something about the kernel: it is neither a skip nor an error.
   bool has_verdict() const { return verdict == "pass" || verdict == "fail"; }
+};
+
+/// What a stored case has cost.
+struct StoredTimes {
+  std::string name;
+  double host_seconds = 0, lab_seconds = 0;
+  std::optional<double> cpu_seconds = {};  ///< of all nodes
+  bool passed = true, used_kvm = false;
 };
 
 /// A case on one kernel flavour and topology. Results and times are comparable only within one key: debug

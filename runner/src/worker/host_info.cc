@@ -9,6 +9,7 @@
 
 #include "base/strings.h"
 #include "base/version.h"
+#include "kernel/source_commit.h"
 
 namespace o2lab {
 
@@ -52,6 +53,7 @@ KernelInfo kernel_info(const KernelBuild& build) {
   info.description = describe(build);
   const nlohmann::json source = build.info.value("source", nlohmann::json::object());
   info.source = fmt::format("{} {}", source.value("path", ""), source.value("version", ""));
+  info.commit = source_commit_of(build.dir);
   info.hash = build.info.value("hash", "");
   for (const auto& patch : build.info.value("patches", nlohmann::json::array()))
     info.series.push_back(patch.value("name", ""));

@@ -127,7 +127,7 @@ problems_of_command() { # KIND WORD…
     o2lab | */o2lab) if [[ ${2-} != stop ]]; then problems_of_o2lab "$kind" "${@:2}"; fi ;;
     make) problems_of_make "${@:2}" ;;
     fault | heal) problems_of_o2lab "$kind" "$@" ;;
-    o2lab-nightly) problems_of_script lab/nightly/o2lab-nightly "${@:2}" ;;
+    o2lab-nightly | */nightly/o2lab-nightly) problems_of_o2lab "$kind" nightly "${@:2}" ;;
     *)
       if [[ $1 =~ $top_path || ($kind == block && $1 == cases/*) ]]; then
         problems_of_script "$@"

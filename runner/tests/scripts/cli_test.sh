@@ -426,7 +426,7 @@ check 'an explicit --selection lab-test still excludes nightly cases' test "$(gr
 
 # A shard must be locked: a second process would start the next leg while the first is still running the current one.
 mkdir -p "$tmp/night/shard-0"
-echo '{"shards": 1, "legs": []}' >"$tmp/night/plan.json"
+echo '{"id": "1", "seed": 1, "shards": 1, "legs": []}' >"$tmp/night/plan.json"
 code=0
 flock "$tmp/night/shard-0/lock" "$repository/lab/nightly/night.sh" shard "$tmp/night" 0 2>"$tmp/err" || code=$?
 check 'night.sh: only one process runs a shard' test "$code" = 3 -a -n "$(grep 'another process is running shard 0' "$tmp/err")"
@@ -437,6 +437,7 @@ check 'night.sh: a plan without legs runs nothing' test "$code" = 4
 # A nightly run that receives a signal must wait until the current run has written its reports.
 cat >"$tmp/slow" <<'PROGRAM'
 #!/bin/bash
+[[ $1 != nightly ]] || exec "$REAL_O2LAB" "$@"
 trap 'kill "$!"; sleep 0.3; echo written >"$REPORTS"; exit 143' TERM
 echo >"$REPORTS.begun"
 sleep 60 &
@@ -453,8 +454,9 @@ run_and_signal() {
   shift
   rm -f "$tmp/reports"*
   mkdir -p "$tmp/slow-night/shard-0"
-  echo '{"shards": 1, "legs": [{"name": "lab-all"}]}' >"$tmp/slow-night/plan.json"
-  REPORTS=$tmp/reports O2LAB=$tmp/slow PATH=$tmp/slurm:$PATH "$@" >"$tmp/out" 2>&1 &
+  echo '{"id": "1", "seed": 1, "shards": 1, "legs": [{"name": "lab-all", "kernel": "lab", "selection": "all", "topology": "",
+    "kernels": {}, "image": "", "cases": []}]}' >"$tmp/slow-night/plan.json"
+  REPORTS=$tmp/reports REAL_O2LAB=$O2LAB O2LAB=$tmp/slow PATH=$tmp/slurm:$PATH "$@" >"$tmp/out" 2>&1 &
   pid=$!
   until_true 10 test -e "$tmp/reports.begun" || true
   kill -s "$signal" "$pid" || true

@@ -42,6 +42,9 @@ in_dir "$tmp/empty" run 'Nope.*'
 check_output 'an unknown case is refused before anything is built' 2 'no case matches'
 in_dir "$tmp/empty" triage "$repository/runner/testdata/triage/copy-within-file-fails.log"
 check_output 'triage: names the installed patch of a known bug' 0 "^fix +$files/kernel-config/fixes/0008-"
+in_dir "$tmp/empty" nightly --only nope
+check_output 'nightly: has its table, without the rows that need a checkout' 2 'there are main .* bugs suites '
+check 'the unit calls the installed program' grep -qx 'ExecStart=/usr/bin/o2lab nightly continue' "$tmp/stage/usr/lib/systemd/system/o2lab-nightly.service"
 in_dir "$tmp/empty" doctor
 check_output 'doctor: explains how to build a kernel' 0 'not built: .*/usr/bin/o2lab build patched'
 in_dir "$tmp/empty" build nope

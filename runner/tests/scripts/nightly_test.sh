@@ -1,99 +1,17 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Tests lab/nightly/o2lab-nightly in a tree with fake builds and a fake `o2lab run`. The history and the comparison of nights are
-# those of the real program. Needs no VM.
+# Tests `o2lab nightly` through its launchers, with fake builds and runs. Needs no VM.
 set -euo pipefail
 
 # shellcheck source=runner/tests/lib/lib.sh
 source "$(dirname "$0")/../lib/lib.sh"
-trap 'kill_lab_processes; rm -rf "$tmp" "$rt"' EXIT
-unset KERNEL KERNEL_SRC KERNEL_CONFIG SERIES ARGS PATTERNS JOBS LEGS BUDGET SAMPLE ONLY SUITES
+# shellcheck source=runner/tests/lib/nightly_lib.sh
+source "$(dirname "$0")/../lib/nightly_lib.sh"
 
-tree=$tmp/tree nights="$tmp/the nights" cache=$tmp/cache/o2lab
-mkdir -p "$tree"/{lab,kernel-config/lib,images,cases/bugs/some-bug,runner} "$tmp/fake"
-cp -r "$repository/lab/nightly" "$tree/lab"
-touch "$tree/cases/bugs/some-bug/bug.toml"
-echo default_version=6.12 >"$tree/kernel-config/lib/common.sh"
-cat >"$tree/kernel-config/build.sh" <<'SCRIPT'
-#!/bin/bash
-[[ ! -e $FAKE/broken-${KERNEL_SRC##*/} ]] || { echo 'kernel: error: patch 0007 does not apply' >&2; exit 3; }
-mkdir -p "$O2LAB_ROOT/build/kernel/$KERNEL"
-echo "{\"source\": {\"version\": \"${KERNEL_SRC##*/}\"}}" >"$O2LAB_ROOT/build/kernel/$KERNEL/build.json"
-SCRIPT
-cat >"$tree/images/build.sh" <<'SCRIPT'
-#!/bin/bash
-mkdir -p "$O2LAB_ROOT/build/image/$1"
-SCRIPT
-# The files fail-NAME, hang-NAME and cut-NAME in $FAKE make a case fail, run until a signal, or use up the budget. The file
-# verdict-CONFIGURATION has the verdict of all cases of that configuration.
-cat >"$tmp/o2lab" <<'SCRIPT'
-#!/bin/bash
-case $* in
-  *--gtest_list_tests*--selection\ empty*) exit ;;
-  *--gtest_list_tests*) printf 'A.\n  One\n  Two\n  Three\n' && exit ;;
-  run\ --build-only*) echo "${O2LAB_ROOT##*/}: $*" >>"$FAKE/built" && exit ;;
-  repro*) [[ ! -e $FAKE/fail-$2 ]]; exit ;;
-  run*--suite*)
-    while [[ $1 != --results ]]; do shift; done
-    mkdir -p "$2/1" && echo '{"text":"interrupted: the time budget is used up"}' >"$2/1/progress.jsonl"
-    exit
-    ;;
-  run*/cases/suites/fsx.sh) echo "fsx of $XFSTESTS" && exit 1 ;;
-  run*) ;;
-  *) exec "$REAL_O2LAB" "$@" ;;
-esac
-[[ -n $O2LAB_KEEP_BUILDS ]] || exit 2
-[[ ! -e $FAKE/no-kvm ]] || { echo 'o2lab: --accel kvm: /dev/kvm is missing' >&2; exit 3; }
-if [[ $4 == --resume ]]; then
-  journal=$5/progress.jsonl
-  cases=$(jq -rs '.[0].asked.cases - [.[].case | select(. and .verdict != "skip") | "A." + .name] | .[]' "$journal")
-else
-  while [[ $1 != --results ]]; do shift; done
-  id=$(date +%s%N) cases=${*:3}
-  mkdir "$2/$id"
-  journal=$2/$id/progress.jsonl
-  jq -cn --arg id "$id" --arg cases "$cases" '{
-    asked: {args: [], dir: "/", shard: [0, 1], cases: ($cases / " "), kernels: {}, image: "", plan: "", leg: ""},
-    run: {schema: 1, $id, started_ns: 0, wall_offset_ns: (now * 1e6 | floor), duration_ns: 0, cases: [], kernel: {flavour: "stock"},
-      command: "", seed: 1, host: {}, shard: {index: 0, total: 1}}}' >"$journal"
-fi
-echo '{"sitting":{"began":"2030-01-02T03:04:05.000000Z","first_lab":0,"wall_offset_ns":0}}' >>"$journal"
-verdict=pass text=''
-for name in $cases; do
-  if [[ -e $FAKE/hang-$name ]]; then touch "$FAKE/hanging" && exec sleep 100; fi
-  if [[ -e $FAKE/verdict-${O2LAB_ROOT##*/} ]]; then
-    verdict=$(<"$FAKE/verdict-${O2LAB_ROOT##*/}") text='no node'
-  elif [[ $verdict == skip ]]; then
-    text='not started: the time budget is used up'
-  elif [[ -e $FAKE/cut-$name ]]; then
-    verdict=skip text='interrupted: the time budget is used up'
-  else
-    verdict=pass text=''
-    if [[ -e $FAKE/fail-$name ]]; then verdict=fail text='<b>wrong</b> | `data`'; fi
-    echo "${O2LAB_ROOT##*/}:$name" >>"$FAKE/ran"
-  fi
-  printf '{"case":{"suite":"A","name":"%s","verdict":"%s","messages":[{"text":"%s","file":"","line":0}],"dir":"cases/%s",%s}}\n' \
-    "${name#A.}" "$verdict" "$text" "$name" \
-    '"failure_class":null,"started_ns":0,"ended_ns":1,"duration_ns":1,"intervals":[],"kernel_reports":[],"artefacts":[]' >>"$journal"
-done
-echo '{"ended":""}' >>"$journal"
-SCRIPT
-touch "$tree"/images/{default,stack,suite}.packages
-chmod +x "$tree"/{kernel-config,images}/build.sh "$tmp/o2lab"
+cache=$tmp/cache/o2lab
 # As an editor on Windows saves it.
 printf '\xef\xbb\xbfmain | cases | KERNEL | |\r\n# comment\r\nold | cases | stock | KERNEL_SRC=6.1 |\r\nnew | cases | stock | KERNEL_SRC=7.3 |\r\nbugs | bugs | stock | |' >"$tmp/table"
-launcher=(env "${env_of_lab[@]}" XDG_CACHE_HOME="$tmp/cache" FAKE="$tmp/fake" REAL_O2LAB="$O2LAB" O2LAB="$tmp/o2lab" NIGHTS="$nights"
-  CONFIGURATIONS="$tmp/table" "$tree/lab/nightly/o2lab-nightly")
-
-# nightly NAME CODE REGEX ARGUMENT…: checks the exit code and the output.
-nightly() {
-  local code=0
-  : >"$tmp/fake/ran"
-  "${launcher[@]}" "${@:4}" >"$tmp/out" 2>&1 || code=$?
-  if ((code == $2)) && grep -qE -- "$3" "$tmp/out"; then ok "$1"; else not_ok "$1" "exit $code ($2 wanted), /$3/ wanted:" "$(tail -n 12 "$tmp/out")"; fi
-}
-ran_on() { cut -d: -f1 "$tmp/fake/ran" | paste -sd' '; }
-count_nights() { find "$nights" -maxdepth 2 -name shards | wc -l; }
+ran_on() { grep -v + "$fake/ran" | cut -d: -f1 | paste -sd' '; }
 
 nightly 'a budget without a unit' 2 '--budget 6: not a duration' --budget 6
 nightly 'an unknown configuration' 2 'there are main old new bugs$' --only olt
@@ -104,31 +22,30 @@ ARGS='--selection empty' nightly 'a main configuration without cases' 2 'main: t
 nightly 'continue without a request' 0 'no nightly run is pending' continue
 check 'bad input starts no night' test "$(count_nights)" = 0
 
-touch "$tmp/fake/no-kvm"
+touch "$fake/no-kvm"
 nightly 'a host problem ends the run at once' 3 'main: o2lab stopped with exit code 3'
-rm "$tmp/fake/no-kvm"
-touch "$tmp/fake/cut-A.Two"
+check 'a host problem has a report' grep -q 'exit code 3' "$nights/latest/index.html"
+rm "$fake/no-kvm"
+echo cut >"$fake/A.Two"
 nightly 'the run continues after a host problem' 1 '^main +[0-2] +0 +0 +0 +[1-3] ' continue --only main,bugs
 check 'an incomplete main configuration is a problem' grep -q '^main: [1-3] of 3 items have no verdict' "$tmp/out"
-rm "$tmp/fake/cut-A.Two"
-cp "$tmp/fake/ran" "$tmp/first"
+rm "$fake/A.Two"
+cp "$fake/ran" "$tmp/first"
 nightly 'resume runs the rest, and a sample' 0 '^main +3 +0 +0 +0 +0 ' resume --only main,old --sample 2
-check 'resume runs no case twice' test "$(sort "$tmp/first" "$tmp/fake/ran" | grep -c ^main)" = 3
+check 'resume runs no case twice' test "$(sort "$tmp/first" "$fake/ran" | grep -c ^main)" = 3
 check 'resume keeps the results in one run' test "$(find "$nights/latest/main/" -name progress.jsonl | wc -l)" = 1
-check 'a sample has the given size' test "$(grep -c ^old "$tmp/fake/ran")" = 2
+check 'a sample has the given size' test "$(grep -c ^old "$fake/ran")" = 2
 check 'all this was one night' test "$(count_nights)" = 1
-untested=$(printf 'old:A.%s\n' One Two Three | grep -vxFf "$tmp/fake/ran")
+untested=$(printf 'old:A.%s\n' One Two Three | grep -vxFf "$fake/ran")
 
-touch "$tmp/fake/fail-A.One" "$tmp/fake/fail-some-bug"
-nightly 'a new failure' 1 '^main: 1 new failure \(failing: A.One' --sample 1
-check 'the longest untested configuration follows the main one' test "$(ran_on)" = 'main main main new old'
-check 'the longest untested case comes first' grep -qx "$untested" "$tmp/fake/ran"
-out=$nights/latest/main/shard-0
-check 'a night lists the one earlier run of its configuration' test -s "$out/$(<"$out/earlier-runs")/progress.jsonl"
+echo markup | tee "$fake/A.One" >"$fake/some-bug"
+nightly 'a new failure' 1 '^main: A.One: new: ' --sample 2 --only main,old,new,bugs
+check 'the longest untested configuration follows the main one' test "$(ran_on)" = 'main main main new new old old'
+check 'the longest untested case comes first' grep -qx "$untested" "$fake/ran"
 check 'a bug that no longer reproduces is new' grep -q '^bugs: some-bug: new: fail' "$tmp/out"
-check 'the matrix has the date of a cell' grep -q '<th>A.Two</th><td class="pass tonight".*>pass 2030-01-02<' "$nights/latest/index.html"
+check 'the matrix has the date of a cell' grep -q '<th>A.Two</th><td class="pass tonight".*>pass 20[-0-9]*<' "$nights/latest/index.html"
 check 'a message stays text in HTML' test "$(grep -c '<b>' "$nights/latest/index.html")" = 0
-check 'a message stays text in Markdown' grep -qxF -- "- \`main: A.One: new: fail: <b>wrong</b> | 'data'\`" "$nights/latest/summary.md"
+check 'a message stays text in Markdown' grep -qF -- "- \`main: A.One: new: <b>wrong</b> | 'data'" "$nights/latest/summary.md"
 
 # The cache has old and recent builds, and an old one that a configuration uses.
 mkdir -p "$cache"/kernel/{stock-old,stock-recent,stock-linked,src/debian-6.1.1-1_deb12,src/debian-6.1.2-1_deb12} "$cache/image/default-old"
@@ -145,52 +62,50 @@ ln -s "$tmp/elsewhere" "$cache/kernel/work/moved"
 touch -h -d '9 days ago' "$cache/kernel/work/moved"
 exec 5>"$cache/image/.lock"
 flock 5
-nightly 'a failure is new only once' 0 '^main: Nothing new.* 1 still failing' --only main,bugs --keep 2
+nightly 'a failure is new only once' 0 ': nothing new; [234] still failing$' --only main,bugs --keep 2
 exec 5>&-
 check 'what is in use or is not ours stays' \
   test -d "$cache/kernel/lab-read" -a -L "$cache/kernel/work/moved" -a -d "$cache/image/root-locked" -a -d "$nights/20200101T000000Z-bug-XYZ"
 rm -rf "$nights/20200101T000000Z-bug-XYZ"
 nightly 'a night without a request only prunes' 0 'removed 2 entries' continue --keep 2
-check 'the program decides what the cases need' grep -q '^main: run --build-only --kernel stock .*--selection all' "$tmp/fake/built"
+check 'the program decides what the cases need' grep -q '^main: run --build-only A.*--kernel stock .*--selection all' "$fake/built"
 check 'old nights are removed' test "$(count_nights)" = 2
 check 'only unused builds are removed' test "$(cd "$cache" && echo kernel/stock-* kernel/src/* image/*)" = \
   'kernel/stock-linked kernel/stock-recent kernel/src/debian-6.1.2-1_deb12 image/*'
-rm "$tmp"/fake/fail-*
+rm "$fake"/{A.One,some-bug}
 
 nightly 'a failure is fixed' 0 'nothing new' --only main A.One
-touch "$tmp/fake/fail-A.One"
-nightly 'a failure that returns is new' 1 '^main: A.One: new: fail' --only main A.One
-rm "$tmp/fake/fail-A.One"
-check 'a repetition that passes does not hide a failure' test "$(jq -nr -L "$tree/lab/nightly/lib" \
-  'include "matrix"; {} | add_result("N"; {result: "fail"}) | add_result("N"; {result: "pass"}) | .result')" = fail
+echo markup >"$fake/A.One"
+nightly 'a failure that returns is new' 1 '^main: A.One: new: ' --only main A.One
+rm "$fake/A.One"
+mkfifo "$fake/meeting"
+nightly 'bugs run in parallel' 0 '^bugs +2 +0 ' --only bugs --jobs 2 --budget 2m
+rm "$fake/meeting"
+nightly 'a notification that fails is not green' 1 'notify: the command has failed: exit 7' report --notify 'exit 7'
+# shellcheck disable=SC2016 # for the shell of --notify
+nightly 'an error is sent too' 2 '^sent 2: nightly run: B: matches no case' B --notify 'echo "sent $O2LAB_EXIT_CODE: $O2LAB_HEADLINE"'
 
-echo skip >"$tmp/fake/verdict-main"
+echo skip >"$fake/all-main"
 nightly 'a main configuration that skips every case' 1 '^main: no item has a verdict' --only main,new A.Two
-echo error | tee "$tmp/fake/verdict-main" >"$tmp/fake/verdict-new"
-nightly 'cases that cannot run' 1 '^main: 1 of 1 items have no verdict' --only main,new A.Two
-nightly 'cases that still cannot run' 4 '^new: no item has a verdict' --only main,new A.Two
-rm "$tmp"/fake/verdict-*
+echo error | tee "$fake/all-main" >"$fake/all-new"
+nightly 'cases that cannot run' 4 '^main: A.Two: no verdict' --only main,new A.Two
+nightly 'cases that still cannot run' 4 '^new: A.Two: no verdict' --only main,new A.Two
+rm "$fake"/all-*
 
-touch "$tmp/fake/broken-6.1" "$tmp/fake/broken-6.12@latest"
+touch "$fake/broken-6.1" "$fake/broken-6.12@latest"
 nightly 'a failed build is reported' 1 '^old: cannot build stock: patch 0007 does not apply' --only main,old,new A.Two
 check 'the others run after a failed build' test "$(ran_on)" = 'main new'
 check "the recorded version replaces Debian's newest" grep -q "^main: Debian's newest kernel is replaced.*patch 0007" "$tmp/out"
-rm "$tmp"/fake/broken-*
+rm "$fake"/broken-*
 
-touch "$tmp/fake/hang-A.Two"
-"${launcher[@]}" --only main --budget 1h A.Two >/dev/null 2>&1 &
-pid=$!
-until_true 60 test -e "$tmp/fake/hanging"
-nightly 'only one run at a time' 3 'another o2lab-nightly holds this lock'
-{ kill -9 "$pid" && wait "$pid"; } 2>/dev/null || true
-check 'kill -9 ends the cases too' flock -w 20 "$nights/lock" true
-rm "$tmp/fake/hang-A.Two"
-echo 1 >"$nights/latest/shard-0.deadline"
+echo hang >"$fake/once-A.Two"
+start_hanging_night --only main --budget 1h A.Two
+nightly 'only one run at a time' 3 'another o2lab nightly holds this lock'
+kill_night
 nightly 'a run does not continue after its deadline' 1 '^shard 0 did not finish' continue
-check 'nothing runs after the deadline' test ! -s "$tmp/fake/ran"
+check 'nothing runs after the deadline' test ! -s "$fake/ran"
 
-git init -q -b next "$tmp/linux"
-git -C "$tmp/linux" -c user.name=A -c user.email=a@example.org commit -q --allow-empty -m first
+commit first
 nightly "a user's tree is not overwritten" 2 'linux: --git would overwrite this directory' --dir "$tmp" --git "$tmp/linux#next"
 nightly 'a tree that cannot be fetched' 3 'main: cannot fetch the tree of --git: fatal: ' --only main --git "$tmp/linux#gone"
 check 'a stop of the main configuration is counted' test "$(wc -l <"$nights/latest/stops")" = 1
@@ -198,28 +113,30 @@ seq 4 >>"$nights/latest/stops"
 # A night from the future makes the latest one the oldest.
 install -D /dev/null "$nights/29990101T000000Z/shards"
 nightly 'a night that keeps stopping is given up' 1 '^main: cannot fetch the tree' continue --keep 1
-check 'nothing runs in a night that was given up' test ! -s "$tmp/fake/ran"
+check 'nothing runs in a night that was given up' test ! -s "$fake/ran"
 rm -r "$nights/29990101T000000Z"
 nightly 'shards: the tree is fetched and built' 0 'main: building lab' build 2 --only main --git "$tmp/linux#next"
-nightly 'shards: each runs its share' 0 'main: 2 of 2 items' shard 0
+nightly 'shards: each runs its share' 0 'main: (1 of 1|2 of 2) items' shard 0
 exec 5>"$nights/lock-1"
 flock 5
 nightly 'shards: a missing one fails the report' 1 '^shard 1 did not finish' report
 check 'shards: a report is not final while one runs' test ! -e "$nights/latest/reported"
 nightly 'shards: no night starts while one runs' 3 'a shard is still running' build 2 --keep 1
 exec 5>&-
-nightly 'shards: the other share' 0 'main: 1 of 1 items' shard 1
+nightly 'shards: the other share' 0 'main: (1 of 1|2 of 2) items' shard 1
 nightly 'shards: the report names the commit' 0 "^main +3 +0 .* lab linux $(git -C "$tmp/linux" rev-parse --short=12 HEAD)\$" report
 
-touch "$tmp/fake/fail-A.Three"
+echo check >"$fake/A.Three"
 nightly 'shards: a night without a report job is built' 0 'main: building' build 1 --only main A.Three
 nightly 'shards: its case fails' 0 'main: 1 of 1 items' shard 0 A.Three
 nightly 'shards: the next night is built' 0 'was cut short' build 1 --only main --keep 1 A.Three
 nightly 'shards: the case fails again' 0 'main: 1 of 1 items' shard 0 A.Three
-nightly 'shards: the next night reports the failure' 1 'had no report: .*main: new: A.Three' report
+nightly 'shards: the next night reports the failure' 1 'was cut short: main: A.Three: new' report
+rm "$fake/A.Three"
 
 echo 'suites | suites | stock | |' >"$tmp/suites-table"
 mkdir -p "$tmp/suites/pjdfstest"
+echo cut >"$fake/A.Suite"
 SUITES=$tmp/suites "${launcher[@]}" --dir "$tmp/suite-nights" --table "$tmp/suites-table" pjdfstest >"$tmp/out" 2>&1 || true
 check 'a suite that the budget interrupts has not passed' grep -q '^suites: pjdfstest: interrupted' "$tmp/out"
 SUITES=$tmp/suites "${launcher[@]}" --dir "$tmp/fsx-skipped" --table "$tmp/suites-table" fsx >"$tmp/out" 2>&1 || true
@@ -228,24 +145,68 @@ mkdir "$tmp/suites/xfstests"
 SUITES=$tmp/suites "${launcher[@]}" --dir "$tmp/fsx-nights" --table "$tmp/suites-table" fsx >"$tmp/out" 2>&1 || true
 check 'fsx runs from the xfstests of the user' grep -qxF "suites: fsx: fail: fsx of $tmp/suites/xfstests" "$tmp/out"
 
-# The CI report of a night in which nothing is new, because the nodes did not start in the night before either.
-mkdir -p "$tmp"/ci/{build/runner,night/shard-0/leg/latest} "$tmp/artifacts/work"
-echo '{}' >"$tmp/ci/night/shard-0/leg/latest/progress.jsonl"
-cat >"$tmp/ci/build/runner/o2lab" <<'SCRIPT'
-#!/bin/bash
-[[ $1 == merge ]] || exit 0
-mkdir -p "$5/latest"
-touch "$5"/latest/{summary.md,results.ktap}
-echo '{"cases": [{"verdict": "error"}]}' >"$5/latest/results.json"
-exit 1
-SCRIPT
-chmod +x "$tmp/ci/build/runner/o2lab"
-tar -C "$tmp/ci" -cf "$tmp/artifacts/build.tar.zst" build night
-launcher=(env -u GITHUB_STEP_SUMMARY ARTIFACTS="$tmp/artifacts" FAIL_ON=new "$repository/lab/ci/step.sh")
+echo 'sweep | sweep | stock | |' >"$tmp/table"
+nightly 'a sweep starts' 0 'nothing new' --keep 1
+echo check >"$fake/A.Point2"
+nightly 'a sweep continues in the next night' 1 '^sweep: A.Point2: new: ' --keep 1
+
+# The culprit is on a merged branch that is older than the first fetch.
+echo 'main | cases | KERNEL | |' >"$tmp/table"
+git -C "$linux" branch side
+commit 'a fix' fixes='"0012"'
+nightly 'merge: the good night' 0 'nothing new' --dir "$tmp/merge" --git "$linux#next"
+KERNEL_SRC=$linux nightly "a user's tree: the good night" 0 'nothing new' --dir "$tmp/own"
+git -C "$linux" checkout -q side
+commit harmless
+commit guilty A.Two=check
+commit harmless
+git -C "$linux" checkout -q next
+git -C "$linux" merge -q --no-commit -X ours side >/dev/null 2>&1
+commit merge fixes=
+nightly 'merge: the commit on the branch is named' 1 '^commit .*"guilty".* breaks A.Two in main$' --dir "$tmp/merge" --git "$linux#next"
+check 'a lost fix is reported' grep -q "^main: the kernel no longer has .*: 0012" "$tmp/out"
+check 'the tree is back at the commit of the night' cmp "$linux/serial" "$tmp/merge/linux/serial"
+touch "$tmp/before"
+KERNEL_SRC=$linux nightly "a user's tree is bisected" 1 '^commit .*"guilty"' --dir "$tmp/own"
+check "a user's tree is not changed" test -z "$(find "$linux" -newer "$tmp/before")"
+
+# The CI steps. The program that they copy hands over to the real one.
+mkdir -p "$tree/build/runner" "$tmp"/{bin,artifacts/work} "$linux"/fs/{gfs2,ocfs2}
+cp "$repository/runner/testdata/nightly/o2lab" "$tree/build/runner"
+# shellcheck disable=SC2016 # for the fake
+printf '#!/bin/sh\ncp "$4" "$3"\n' | install /dev/stdin "$tmp/bin/strip"
+launcher=("${launcher[@]:0:${#launcher[@]}-1}" PATH="$tmp/bin:$PATH" ARTIFACTS="$tmp/artifacts" KERNEL=lab "$tree/lab/ci/step.sh")
 touch "$tmp/artifacts/work/notes"
 nightly "CI: a user's directory is not removed" 2 'work: this step would remove this directory' report
 rm "$tmp/artifacts/work/notes"
-nightly 'CI: cases without a verdict fail every night' 1 '^cases without a verdict: 1' report
+# pipeline NAME CODE REGEX: only the build has the tree, and only the report may fetch it.
+pipeline() {
+  KERNEL_GIT='' KERNEL_SRC=$linux "${launcher[@]}" build >"$tmp/steps" 2>&1 || cat "$tmp/steps"
+  KERNEL_GIT='' "${launcher[@]}" shard >>"$tmp/steps" 2>&1 || cat "$tmp/steps"
+  nightly "CI: $1" "$2" "$3" report
+}
+export FAIL_ON=continuing BUDGET=1h
+pipeline 'the first schedule' 1 ': 1 new failure$'
+commit 'break another case' A.Three=timeout
+commit harmless
+KERNEL_GIT=$linux pipeline 'the report bisects' 1 'break another case.* breaks A.Three; 1 new failure; 1 still failing$'
+check 'CI: junit.xml has the cases' grep -q '<testsuites .* tests="3" failures="2"' "$tmp/artifacts/report/junit.xml"
+pipeline 'running all jobs again does not make them green' 1 'nothing new; 2 still failing$'
+export FAIL_ON=new
+SHARDS=2 pipeline 'a lost shard' 1 '^shard 1 did not finish'
+check 'CI: a lost case is named' grep -q 'lost: it should have run in shard 1' "$tmp/artifacts/report/summary.md"
+
+cp "$tree/lab/ci/pull-request" "$tmp/table"
+export KERNEL_BASE=HEAD^
+commit 'change gfs2' fs/gfs2/file.c=1
+pipeline 'the failures of the base do not count against a pull request' 0 '^gfs2: A.Two: also on the base'
+commit 'break gfs2' A.One=skip A.Two=damage
+pipeline 'a pull request that changes a failure' 1 '^gfs2: A.Two: new: audit fsck_clean'
+check 'CI: a pull request that causes a skip' grep -q '^gfs2: A.One: ran before, and is now skipped' "$tmp/out"
+check 'CI: a pull request stays out of the history' test ! -e "$tmp/artifacts/state/nightly/history/gfs2"
+echo 2 >"$linux/fs/gfs2/file.c"
+KERNEL_BASE=HEAD pipeline 'a change of fs/gfs2 runs GFS2' 0 '^gfs2 +0 +2 '
+check 'CI: a change of fs/gfs2 runs no other stack' test "$(grep -cE '^(o2cb|dlm)' "$tmp/out")" = 0
 
 for file in github gitlab; do
   check "$file.yml has the steps that lab/ci/test.sh runs" \

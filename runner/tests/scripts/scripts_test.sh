@@ -28,6 +28,9 @@ check 'submit.sh: several clusters: the merge waits for the array' \
   test "$(grep -cx -e --dependency=afterany:8001 -e --clusters=kvm "$tmp/bin/sbatch.asked")" = 2
 check 'submit.sh: a directory name with special characters reaches the merge job' test -e "$night/merge-ran"
 check 'submit.sh: a percent sign in the name is escaped for Slurm' grep -q '^--output=.*100%%a' "$tmp/bin/sbatch.asked"
+install /bin/false "$nightly/o2lab-nightly" # as for a tree that does not compile
+BUDGET=1h30m PATH=$tmp/bin:$PATH "$nightly/submit.sh" "$night" 2 >/dev/null
+check 'submit.sh: the time limit follows the budget, and the last job bisects' test "$(grep -cx -e --time=100 -e finish "$tmp/bin/sbatch.asked")" = 2
 
 shard() { NIGHT=$night O2LAB_TREE=$tmp/tree O2LAB_STATE=$tmp/night-state SLURM_ARRAY_TASK_ID=0 bash "$nightly/nightly.sbatch"; }
 shard

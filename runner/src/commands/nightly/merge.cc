@@ -4,7 +4,6 @@
 #include "report/merge.h"
 
 #include <fmt/format.h>
-#include <sys/resource.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -13,6 +12,7 @@
 #include "base/paths.h"
 #include "cli/command.h"
 #include "cli/plan.h"
+#include "commands/nightly/merged_files.h"
 #include "report/console_summary.h"
 #include "report/json.h"
 #include "report/outcome.h"
@@ -27,19 +27,6 @@ struct MergeOptions {
   std::string plan;
   fs::path results = default_run_options().results_dir;
 };
-
-/// Copies the directory of a case. Uses hard links if both paths are on the same file system.
-void link_or_copy_case_dir(const fs::path& from, const fs::path& to) {
-  std::error_code error;
-  if (!fs::exists(from, error)) return;  // a skipped case has no directory
-  fs::create_directories(to.parent_path(), error);
-  fs::copy(from, to, fs::copy_options::recursive | fs::copy_options::create_hard_links, error);
-  if (error) {
-    fs::remove_all(to, error);
-    fs::copy(from, to, fs::copy_options::recursive, error);
-  }
-  if (error) fail(ErrorKind::infra, "{} to {}: {}", from.native(), to.native(), error.message());
-}
 
 /// Returns the IDs of the runs to delete from the history when the merged run `id` is stored. These are a
 /// previous copy of the merged run, the input runs, and any earlier merge of the input runs that was made
@@ -76,11 +63,7 @@ void update_history_after_merge(const MergedRun& merged, const std::vector<Merge
 }  // namespace
 
 static int run_merge(const MergeOptions& options) {
-  // The event files of all parts stay open during the merge, so raise the limit of open files.
-  if (rlimit files{}; ::getrlimit(RLIMIT_NOFILE, &files) == 0) {
-    files.rlim_cur = files.rlim_max;
-    ::setrlimit(RLIMIT_NOFILE, &files);
-  }
+  raise_open_file_limit();
   std::vector<MergeInput> parts;
   for (const std::string& dir : options.runs) parts.push_back(read_merge_input(dir));
   std::vector<ExpectedCase> expected;
@@ -96,14 +79,7 @@ static int run_merge(const MergeOptions& options) {
   }
   MergedRun merged = merge_runs(parts, expected);
   const fs::path dir = options.results / merged.run.id;
-  std::error_code error;
-  fs::remove_all(dir, error);
-  fs::create_directories(dir / "cases", error);
-  if (error) fail(ErrorKind::environment, "{}: cannot be created: {}", dir.native(), error.message());
-  for (const auto& [from, to] : merged.case_dirs_to_copy) link_or_copy_case_dir(from, dir / to);
-  write_merged_verdicts(merged.run, dir);
-  merged.events.write(dir / "events.jsonl", merged.run.wall_offset);
-  const std::vector<CaseEvents> events = split_events_by_case(merged.run, std::move(merged.events));
+  const std::vector<CaseEvents> events = write_merged_cases(merged, dir);
   ReportExtras extras;
   update_history_after_merge(merged, parts, dir, events, extras);
   write_run_reports(merged.run, events, dir, std::move(extras));

@@ -7,6 +7,7 @@
 
 #include "base/error.h"
 #include "base/installed.h"
+#include "cli/bug_rates.h"
 #include "cli/command.h"
 #include "commands/nightly/nightly_report.h"
 #include "commands/nightly/nightly_report_html.h"
@@ -97,9 +98,10 @@ static int run_nightly_report_command(const NightlyReportOptions& options) {
     return 4;
   }
   const int64_t begin = night.front().started_ns;
-  NightlyReport nightly = build_nightly_report(
-      night, tonight, history.earlier_cases(begin, options.against_runs),
-      history.kernel_reports_before(begin), AcceptedCosts(default_run_options().repository));
+  NightlyReport nightly =
+      build_nightly_report(night, tonight, history.earlier_cases(begin, options.against_runs),
+                           history.kernel_reports_before(begin),
+                           AcceptedCosts(default_run_options().repository), recorded_bug_rate);
   nightly.unfinished_run_ids = unfinished_nightly_run_ids(night, options);
   const fs::path page =
       fs::absolute(options.page.empty() ? options.results / "morning.html" : fs::path(options.page));
@@ -142,10 +144,10 @@ int morning_command(Args& args) {
       R"(Compares the latest nightly run with the history. Run directories need not be kept; the HTML report links
 to those that still exist. For runs made with `o2lab run --results DIR`, use `o2lab morning --results DIR`.
 
-  new failure    the case failed for the first time, or it used to fail occasionally and its failure rate
-                 has risen significantly
+  new failure    the case has a finding that it has not had, that was gone, or that used to be rare and
+                 has become frequent. A known bug is new if earlier kernels did not show it
   flaky          the case both passes and fails, with no sign of a change; its failure rate is shown with
-                 a confidence interval
+                 a confidence interval. Lost data is never flaky
   slower         a measured interval or the whole case takes at least 10 % and 0.1 s longer, by a rank test
                  corrected for the number of comparisons. With one measurement per night, detection takes
                  3 to 6 nights. With `o2lab run --repeat 4` it takes one night, and only that night reports
@@ -156,11 +158,12 @@ to those that still exist. For runs made with `o2lab run --results DIR`, use `o2
   kernel report  reports with the same title and top stack frames count as one, across cases, nodes and runs.
                  Left out are the reports that a passed case provoked or tolerated, and those of the first
                  expected failure of a case
-  other          fixed, still failing, failing as expected, did not run: listed, but do not cause exit code 1
+  other          fixed, still failing, failing as expected, retried, did not run: do not cause exit code 1
 
-If nothing has changed, at most 2 in 100 reports still show a changed duration or failure rate.
+If nothing has changed, about 2 in 100 reports still show a changed duration or failure rate, and each
+flaky case adds up to 1 in 100.
 Exit: 0 nothing new; 1 a new failure, slowdown, grown cost or kernel report, a case that no longer gets a
-verdict, or a run that did not finish; 4 nothing ran, or nothing within the last day (--max-age).
+verdict or is now skipped, or a run that did not finish; 4 nothing ran, or nothing within the last day (--max-age).
 
   0 7 * * * o2lab morning --mail --out /srv/www/o2lab.html       in a crontab: mails the paragraph
   o2lab morning --night results/latest --earlier-runs 50

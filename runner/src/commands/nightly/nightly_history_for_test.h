@@ -33,6 +33,7 @@ class NightlyHistory {
                          const std::string& hash = "k1") {
     StoredCase one;
     one.name = name;
+    one.has_details = true;
     one.run_id = fmt::format("run{:02}", run);
     one.run_start_time = fmt::format("2026-11-{:02}T01:00:00.000Z", run + 1);
     one.started_ns = int64_t{run} * 24 * 3600 * 1'000'000'000;

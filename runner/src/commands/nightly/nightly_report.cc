@@ -15,6 +15,10 @@ void append_if_absent(std::vector<std::string>& all, const std::string& one) {
   if (std::find(all.begin(), all.end(), one) == all.end()) all.push_back(one);
 }
 
+bool is_skipped_for_own_reason(const StoredCase& result) {
+  return result.verdict == "skip" && result.has_details && !result.was_cut_off;
+}
+
 /// Adds to the report the cases that had a verdict in the previous week but are missing from the latest
 /// nightly run. If nothing at all ran on a kernel flavour and topology, adds one entry for that combination
 /// instead.
@@ -22,10 +26,11 @@ void add_missing_cases(NightlyReport& report, const std::vector<StoredCase>& ton
                        const std::vector<StoredCase>& earlier) {
   using FlavourAndTopology = std::pair<std::string, std::string>;
   std::set<FlavourAndTopology> configurations;
-  std::set<CaseKey> ran;
+  std::set<CaseKey> ran, lost;
   std::map<CaseKey, std::string> skipped;
   for (const StoredCase& one : tonight) {
     configurations.insert({one.flavour, one.topology});
+    if (is_skipped_for_own_reason(one)) lost.insert(key_of(one));
     if (one.verdict == "skip")
       skipped[key_of(one)] = one.reason;
     else
@@ -34,13 +39,16 @@ void add_missing_cases(NightlyReport& report, const std::vector<StoredCase>& ton
   const int64_t from = report.runs.empty() ? 0 : report.runs.front().started_ns - kOneWeekNs;
   std::map<CaseKey, MissingCase> missing, not_run;
   for (const StoredCase& one : earlier) {  // later entries overwrite earlier ones
-    if (!one.has_verdict() || one.started_ns < from) continue;
-    CaseKey key = key_of(one);
+    const CaseKey key = key_of(one);
+    const bool is_lost = lost.contains(key);
+    if (is_skipped_for_own_reason(one) && missing.contains(key)) missing.at(key).is_new = false;
+    if (!one.has_verdict() || (one.started_ns < from && !is_lost)) continue;
     if (configurations.count({key.flavour, key.topology}) == 0)
       not_run[{"", key.flavour, key.topology}] = {
           {"", key.flavour, key.topology}, one.run_id, one.run_start_time, ""};
     else if (ran.count(key) == 0)
-      missing[key] = {key, one.run_id, one.run_start_time, skipped.count(key) == 0 ? "" : skipped.at(key)};
+      missing[key] = {key,     one.run_id, one.run_start_time, skipped.count(key) == 0 ? "" : skipped.at(key),
+                      is_lost, is_lost};
   }
   for (auto& [key, one] : missing) report.missing_cases.push_back(std::move(one));
   for (auto& [key, one] : not_run) report.missing_configurations.push_back(std::move(one));
@@ -112,6 +120,7 @@ bool NightlyReport::has_anything_new() const {
   const auto is_new = [](const auto& one) { return one.is_new; };
   return !unfinished_run_ids.empty() || std::any_of(cases.begin(), cases.end(), is_new) ||
          std::any_of(duration_changes.slower.begin(), duration_changes.slower.end(), is_new) ||
+         std::ranges::any_of(missing_cases, is_new) ||
          std::any_of(grown_costs.begin(), grown_costs.end(), is_new) ||
          std::any_of(kernel_reports.begin(), kernel_reports.end(), is_new);
 }
@@ -129,10 +138,10 @@ std::vector<StoredRun> latest_nightly_runs(std::vector<StoredRun> runs, int64_t 
 NightlyReport build_nightly_report(std::vector<StoredRun> night, const std::vector<StoredCase>& tonight,
                                    const std::vector<StoredCase>& earlier,
                                    const std::vector<FirstSeenKernelReport>& known_reports,
-                                   const AcceptedCosts& accepted_costs) {
+                                   const AcceptedCosts& accepted_costs, const BugRateLookup& bug_rate) {
   NightlyReport out;
   out.runs = std::move(night);
-  out.cases = classify_cases(tonight, earlier);
+  out.cases = classify_cases(tonight, earlier, bug_rate);
   out.duration_changes = find_duration_changes(tonight, earlier);
   out.grown_costs = find_grown_costs(tonight, earlier, accepted_costs);
   out.kernel_reports = group_kernel_reports(tonight, earlier, known_reports);

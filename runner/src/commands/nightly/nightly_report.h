@@ -51,8 +51,10 @@ struct NightlyCase {
   StoredCase linked_result;
   /// The run ID and case directory of each failure in the latest nightly run, oldest first.
   std::vector<std::pair<std::string, std::string>> failed_run_ids_and_dirs;
-  std::string explanation;  ///< one sentence that explains `status`
-  bool is_new = false;      ///< the case needs attention, and the previous nightly report did not show this
+  std::vector<FindingStanding> findings;   ///< of the latest nightly run, the most urgent first
+  std::vector<std::string> retry_reasons;  ///< why the latest nightly run has discarded attempts
+  std::string explanation;                 ///< one sentence that explains `status`
+  bool is_new = false;  ///< the case needs attention, and the previous nightly report did not show this
 };
 
 /// A significant change of one measured duration of a case, with the measurements from all runs.
@@ -106,13 +108,15 @@ struct NightlyKernelReport {
   bool is_new = false;
 };
 
-/// A case that ran in the previous week but not in the latest nightly run, although other cases ran on the
-/// same kernel flavour and topology.
+/// A case that has run before and is now skipped, or that ran in the previous week but not in the latest
+/// nightly run, although other cases ran on the same kernel flavour and topology.
 struct MissingCase {
   CaseKey key;
   std::string last_run_id,
       last_run_start_time;  ///< ID and start time of the last run with a verdict for the case
   std::string skip_reason;  ///< why the latest nightly run skipped the case; empty if it was not selected
+  bool is_lost = false;     ///< the case was skipped for a reason of its own, and not for lack of time
+  bool is_new = false;      ///< the case is lost, and was not in the run before
 };
 
 struct NightlyReport {
@@ -142,11 +146,13 @@ std::vector<StoredRun> latest_nightly_runs(std::vector<StoredRun> runs, int64_t 
 NightlyReport build_nightly_report(std::vector<StoredRun> night, const std::vector<StoredCase>& tonight,
                                    const std::vector<StoredCase>& earlier,
                                    const std::vector<FirstSeenKernelReport>& known_reports,
-                                   const AcceptedCosts& accepted_costs = {});
+                                   const AcceptedCosts& accepted_costs = {},
+                                   const BugRateLookup& bug_rate = {});
 
 // The following functions each compute one section of the report for build_nightly_report().
 std::vector<NightlyCase> classify_cases(const std::vector<StoredCase>& tonight,
-                                        const std::vector<StoredCase>& earlier);
+                                        const std::vector<StoredCase>& earlier,
+                                        const BugRateLookup& bug_rate);
 DurationChanges find_duration_changes(const std::vector<StoredCase>& tonight,
                                       const std::vector<StoredCase>& earlier);
 std::vector<GrownCost> find_grown_costs(const std::vector<StoredCase>& tonight,

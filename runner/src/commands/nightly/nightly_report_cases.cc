@@ -88,80 +88,30 @@ FailureRate overall_failure_rate(const NightlyCase& nightly_case) {
           nightly_case.latest_failure_rate.failed + nightly_case.earlier_failure_rate.failed};
 }
 
-void mark_as_new_failure(NightlyCase& nightly_case, const char* explanation) {
-  nightly_case.status = CaseStatus::new_failure;
-  nightly_case.is_new = true;
-  nightly_case.status_change_run_index = first_latest_nightly_run_index(nightly_case.run_failure_rates);
-  nightly_case.explanation = explanation;
+void classify_by_finding(NightlyCase& nightly_case, const FindingStanding& standing) {
+  constexpr CaseStatus kStatusByNovelty[] = {CaseStatus::new_failure, CaseStatus::still_failing,
+                                             CaseStatus::flaky, CaseStatus::known_failure};
+  nightly_case.status = kStatusByNovelty[static_cast<size_t>(standing.novelty)];
+  nightly_case.is_new = standing.novelty == Novelty::is_new;
+  nightly_case.explanation = standing.explanation;
+  const std::vector<RunFailureRate>& runs = nightly_case.run_failure_rates;
+  if (const auto since = std::ranges::find(runs, standing.since_run_id, &RunFailureRate::run_id);
+      since != runs.end())
+    nightly_case.status_change_run_index = static_cast<size_t>(since - runs.begin());
 }
 
-/// The passes of a reproducer show that the kernel had a fix, even one that the lab does not recognise.
-bool has_known_bug_returned(const NightlyCase& nightly_case) {
-  constexpr int kMinPasses = 3;
-  return nightly_case.key.name.starts_with("Bug.") && nightly_case.earlier_failure_rate.failed == 0 &&
-         nightly_case.earlier_failure_rate.ran >= kMinPasses;
-}
-
-void classify_failing_case(NightlyCase& nightly_case, double significance_level) {
-  const size_t first_tonight = first_latest_nightly_run_index(nightly_case.run_failure_rates);
-  if (nightly_case.earlier_failure_rate.failed == 0) {
-    nightly_case.status_change_run_index = first_tonight;
-    nightly_case.status = CaseStatus::new_failure;
-    nightly_case.is_new = true;
-    if (nightly_case.earlier_failure_rate.ran == 0) {
-      nightly_case.explanation =
-          fmt::format("{} of {} failed; there is no earlier run", nightly_case.latest_failure_rate.failed,
-                      nightly_case.latest_failure_rate.ran);
-      return;
+/// Lost data is never called flaky. A pass on the kernel that has lost the data shows no fix.
+void reclassify_after_data_loss(NightlyCase& nightly_case, const CaseHistory& results) {
+  for (const StoredCase* one : results.earlier) {
+    if (!one->expected_failure_reason.empty() || std::ranges::none_of(one->findings, &StoredFinding::of_data))
+      continue;
+    if (one->kernel_hash == results.tonight.back()->kernel_hash) {
+      nightly_case.status = CaseStatus::still_failing;
+      nightly_case.explanation = "passed, but the same kernel has lost data in run " + one->run_id;
+    } else if (nightly_case.status == CaseStatus::flaky) {
+      nightly_case.status = CaseStatus::passes;
     }
-    nightly_case.explanation =
-        fmt::format("{} of {} failed, none of {} before; the probability of that by chance is {}",
-                    nightly_case.latest_failure_rate.failed, nightly_case.latest_failure_rate.ran,
-                    nightly_case.earlier_failure_rate.ran,
-                    format_probability(fisher_exact_p_value(nightly_case.latest_failure_rate.failed,
-                                                            nightly_case.latest_failure_rate.ran, 0,
-                                                            nightly_case.earlier_failure_rate.ran)));
-    if (nightly_case.latest_failure_rate.failed < nightly_case.latest_failure_rate.ran)
-      nightly_case.explanation += "; not every time, so it may be flaky";
-    return;
   }
-  if (const size_t from =
-          failure_streak_start_index(nightly_case.run_failure_rates, nightly_case.run_failure_rates.size());
-      from < first_tonight) {
-    nightly_case.status = CaseStatus::still_failing;
-    nightly_case.status_change_run_index = from;
-    nightly_case.explanation = fmt::format("all {} trials since then failed, none before",
-                                           overall_failure_rate(nightly_case).failed);
-    return;
-  }
-  const bool significant = nightly_case.failure_rate_change.first_changed_run_index > 0 &&
-                           nightly_case.failure_rate_change.p_value <= significance_level;
-  if (!significant) {
-    nightly_case.status = CaseStatus::flaky;
-    nightly_case.explanation =
-        fmt::format("{}; no evidence of a regression: the probability of this order at a constant rate is {}",
-                    text_of(overall_failure_rate(nightly_case)),
-                    format_probability(nightly_case.failure_rate_change.p_value));
-    return;
-  }
-  nightly_case.status_change_run_index = nightly_case.failure_rate_change.first_changed_run_index;
-  nightly_case.is_new = detect_failure_rate_change(
-                            failure_rates_of_runs(nightly_case.run_failure_rates, false), RateDirection::up)
-                            .p_value > significance_level;
-  nightly_case.status = nightly_case.is_new ? CaseStatus::new_failure : CaseStatus::still_failing;
-  nightly_case.explanation = fmt::format(
-      "fails more often: {} of {} since then, {} of {} before; the probability of that at a constant rate is {}",
-      nightly_case.failure_rate_change.after.failed, nightly_case.failure_rate_change.after.ran,
-      nightly_case.failure_rate_change.before.failed, nightly_case.failure_rate_change.before.ran,
-      format_probability(nightly_case.failure_rate_change.p_value));
-}
-
-/// Returns true if the last earlier result with a verdict is an expected failure. Such a failure was never
-/// reported as new.
-bool last_failed_as_expected(const CaseHistory& results) {
-  const auto last = std::find_if(results.earlier.rbegin(), results.earlier.rend(),
-                                 [](const StoredCase* one) { return one->has_verdict(); });
-  return last != results.earlier.rend() && !(*last)->expected_failure_reason.empty();
 }
 
 void classify_passing_case(NightlyCase& nightly_case, double significance_level) {
@@ -202,7 +152,8 @@ void classify_infrastructure_errors(NightlyCase& nightly_case, const CaseHistory
   const auto is_error = [](const StoredCase* one) { return one->verdict == "error"; };
   const ptrdiff_t errors = std::ranges::count_if(results.tonight, is_error);
   if (errors == 0) return;
-  if (nightly_case.latest_failure_rate.failed == 0) nightly_case.status = CaseStatus::no_verdict;
+  if (nightly_case.latest_failure_rate.failed == 0 && !nightly_case.is_new)
+    nightly_case.status = CaseStatus::no_verdict;
   if (nightly_case.latest_failure_rate.ran > 0)
     nightly_case.explanation +=
         fmt::format("{}{} of {} results are errors", nightly_case.explanation.empty() ? "" : "; ", errors,
@@ -254,7 +205,8 @@ const char* name_of(CaseStatus status) {
 }
 
 std::vector<NightlyCase> classify_cases(const std::vector<StoredCase>& tonight,
-                                        const std::vector<StoredCase>& earlier) {
+                                        const std::vector<StoredCase>& earlier,
+                                        const BugRateLookup& bug_rate) {
   std::map<CaseKey, CaseHistory> all;
   for (const StoredCase& one : tonight)
     if (one.verdict != "skip") all[key_of(one)].tonight.push_back(&one);
@@ -283,29 +235,28 @@ std::vector<NightlyCase> classify_cases(const std::vector<StoredCase>& tonight,
   }
   const double significance_level =
       (1 - kNightlyConfidence) / static_cast<double>(std::max<size_t>(hypothesis_tests, 1));
+  // A case that no longer runs says nothing about the previous kernel.
+  CaseResults compared;
+  for (const auto& [key, results] : all)
+    compared.insert(compared.end(), results.earlier.begin(), results.earlier.end());
+  const NoveltyContext context{bug_rate, bugs_in_last_results(compared), significance_level};
   for (NightlyCase& c : out) {
     const CaseHistory& results = all.at(c.key);
-    const bool as_expected =
-        std::all_of(results.tonight.begin(), results.tonight.end(), [](const StoredCase* one) {
-          return one->verdict != "fail" || !one->expected_failure_reason.empty();
-        });
-    if (c.latest_failure_rate.failed == 0) {
-      classify_infrastructure_errors(c, results);
-      if (c.status == CaseStatus::passes) classify_passing_case(c, significance_level);
-    } else if (as_expected && has_known_bug_returned(c)) {
-      mark_as_new_failure(c, "this known bug has not reproduced in any earlier run");
-    } else if (as_expected) {
-      c.status = CaseStatus::known_failure;
-      c.explanation = text_of(c.latest_failure_rate);
-    } else if (last_failed_as_expected(results)) {
-      mark_as_new_failure(c, "the earlier failure was expected, but this one is not");
-    } else if (c.key.name.starts_with("Fuzz.NewPrograms")) {
-      mark_as_new_failure(c, "the fuzzer runs other programs each night, so every failure is new");
-    } else {
-      classify_failing_case(c, significance_level);
+    c.findings = classify_findings(results.earlier, results.tonight, context);
+    if (!c.findings.empty() &&
+        (c.latest_failure_rate.failed > 0 || c.findings.front().novelty != Novelty::known))
+      classify_by_finding(c, c.findings.front());
+    classify_infrastructure_errors(c, results);
+    if (c.status == CaseStatus::passes) {
+      classify_passing_case(c, significance_level);
+      reclassify_after_data_loss(c, results);
     }
-    if (c.latest_failure_rate.failed > 0) classify_infrastructure_errors(c, results);
+    for (const StoredCase* one : results.tonight)
+      c.retry_reasons.insert(c.retry_reasons.end(), one->retry_reasons.begin(), one->retry_reasons.end());
     c.linked_result = result_to_link_in_report(results, c.status);
+    // The first message of the result may be that of an old finding.
+    if (c.status == CaseStatus::new_failure && (c.findings.size() > 1 || c.linked_result.reason.empty()))
+      c.linked_result.reason = c.findings.front().finding.summary;
     for (const StoredCase* one : results.tonight)
       if (one->failed()) c.failed_run_ids_and_dirs.emplace_back(one->run_id, one->case_dir);
   }

@@ -245,6 +245,14 @@ std::string runs_html(const NightlyReport& nightly, const RunFileLinks& links) {
   return out + kTableEnd;
 }
 
+std::string retries_html(const NightlyReport& nightly) {
+  std::string out;
+  for (const NightlyCase& one : nightly.cases)
+    for (const std::string& reason : one.retry_reasons)
+      out += fmt::format("<p><b>{}</b>: {}</p>\n", escape_html(label_of(one.key)), escape_html(reason));
+  return out.empty() ? "" : "<h2>Retried</h2>\n" + out;
+}
+
 std::string header_html(const NightlyReport& nightly) {
   const char* state = nightly.runs.empty() ? "none" : nightly.has_anything_new() ? "fail" : "pass";
   std::string out =
@@ -285,7 +293,7 @@ std::string nightly_report_html(const NightlyReport& nightly, const RunFileLinks
       escape_html(nightly_report_headline(nightly)), html_style, html_graphics_style, kNightlyReportCss);
   out += header_html(nightly);
   out += section(CaseStatus::new_failure, "New failures",
-                 "These cases failed tonight. In earlier runs they failed less often or never.");
+                 "These cases have a finding that earlier runs had less often or never.");
   out +=
       section(CaseStatus::no_verdict, "Without a verdict",
               "These cases ended with an infrastructure error (INFRA), which says nothing about the kernel.");
@@ -301,6 +309,7 @@ std::string nightly_report_html(const NightlyReport& nightly, const RunFileLinks
   out +=
       section(CaseStatus::known_failure, "Failing as expected", "Known bugs, and entries of expected.toml.");
   out += duration_changes_html(nightly.duration_changes.faster, links, nightly.duration_changes, "Faster");
+  out += retries_html(nightly);
   out += missing_cases_html(nightly, links);
   if (nightly.duration_changes.num_with_too_few_samples > 0)
     out += fmt::format(

@@ -54,15 +54,15 @@ size_t longest_line(const std::string& text) {
 TEST(NightlyReportHtml, HeadlineCountsNewErrorsOfACaseThatAlreadyFailed) {
   NightlyHistory history;
   history.add_verdicts("A.a", "FFF").add_verdicts("A.a", "--E");
-  EXPECT_EQ(nightly_report_headline(history.build_report()), "1 case lost its verdict");
+  EXPECT_EQ(nightly_report_headline(history.build_report()), "1 case lost its verdict; 1 still failing");
 }
 
 TEST(NightlyReportHtml, MostUrgentFirst) {
   const std::string page = html_of(report_with_everything());
   size_t last = 0;
   for (const char* title :
-       {"<h1>2 new failures, 1 case lost its verdict, 1 slowdown, 1 new kernel report</h1>", "New failures",
-        "Without a verdict", ">Slower", "Kernel reports", "Still failing", ">Fixed", ">Flaky",
+       {"<h1>2 new failures, 1 case lost its verdict, 1 slowdown, 1 new kernel report; 1 still failing</h1>",
+        "New failures", "Without a verdict", ">Slower", "Kernel reports", "Still failing", ">Fixed", ">Flaky",
         "Failing as expected", "Did not run", "What ran"}) {
     const size_t at = page.find(title, last);
     ASSERT_NE(at, std::string::npos) << title;

@@ -33,6 +33,9 @@ ordered_json json_of(const NightlyCase& c) {
   out["probability_of_one_rate"] = c.failure_rate_change.first_changed_run_index > 0
                                        ? ordered_json(c.failure_rate_change.p_value)
                                        : ordered_json();
+  out["new_findings"] = ordered_json::array();
+  for (const FindingStanding& one : c.findings)
+    if (one.novelty == Novelty::is_new) out["new_findings"].push_back(one.finding.summary);
   out["why"] = c.explanation;
   out["class"] = c.linked_result.failure_class;
   out["reason"] = c.linked_result.reason;
@@ -77,6 +80,7 @@ ordered_json json_of(const NightlyKernelReport& r) {
 
 ordered_json json_of(const MissingCase& m) {
   ordered_json out = json_of(m.key);
+  out["new"] = m.is_new;
   out["last_run"] = m.last_run_id;
   if (!m.skip_reason.empty()) out["skipped"] = m.skip_reason;
   return out;
@@ -109,11 +113,15 @@ ordered_json nightly_report_json(const NightlyReport& nightly) {
   ordered_json cases = ordered_json::array();
   for (const NightlyCase& one : nightly.cases)
     if (one.status != CaseStatus::passes) cases.push_back(json_of(one));
+  ordered_json retried = ordered_json::array();
+  for (const NightlyCase& one : nightly.cases)
+    if (!one.retry_reasons.empty()) retried.emplace_back(json_of(one.key))["reasons"] = one.retry_reasons;
   return {{"new", nightly.has_anything_new()},
           {"runs", array_of(nightly.runs)},
           {"unfinished", nightly.unfinished_run_ids},
           {"ran", nightly.cases.size()},
           {"cases", std::move(cases)},
+          {"retried", std::move(retried)},
           {"times",
            {{"looked_at", nightly.duration_changes.compared},
             {"too_few", nightly.duration_changes.num_with_too_few_samples},

@@ -27,8 +27,7 @@ TEST(NightlyReport, FirstFailureIsNew) {
   EXPECT_EQ(c.status, CaseStatus::new_failure);
   EXPECT_TRUE(c.is_new);
   EXPECT_EQ(c.run_failure_rates.at(c.status_change_run_index.value()).run_id, "run20");
-  EXPECT_THAT(c.explanation,
-              HasSubstr("1 of 1 failed, none of 20 before; the probability of that by chance is 0.048"));
+  EXPECT_THAT(c.explanation, HasSubstr("1 of 1 failed with this finding, none of 20 before"));
 }
 
 TEST(NightlyReport, FailureOfANewCaseIsNew) {
@@ -53,13 +52,13 @@ TEST(NightlyReport, FlakyFailureIsNoRegression) {
 }
 
 TEST(NightlyReport, FlakyCaseThatKeepsFailingIsARegression) {
-  // One early failure, then k in a row: with 20 runs before, the third is significant at 1 %.
-  EXPECT_EQ(classify("ppppppppppFpppppppppFF").status, CaseStatus::flaky);
-  const NightlyCase third = classify("ppppppppppFpppppppppFFF");
-  EXPECT_EQ(third.status, CaseStatus::new_failure);
-  EXPECT_TRUE(third.is_new);
-  EXPECT_EQ(third.run_failure_rates.at(third.status_change_run_index.value()).run_id, "run20");
-  EXPECT_THAT(third.explanation, HasSubstr("fails more often: 3 of 3 since then, 1 of 20 before"));
+  EXPECT_EQ(classify("pppFppppFF").status, CaseStatus::still_failing);
+  EXPECT_EQ(classify("pppFppppFFF").status, CaseStatus::new_failure);
+  const NightlyCase second = classify("ppppppppppFpppppppppFF");
+  EXPECT_EQ(second.status, CaseStatus::new_failure);
+  EXPECT_TRUE(second.is_new);
+  EXPECT_EQ(second.run_failure_rates.at(second.status_change_run_index.value()).run_id, "run20");
+  EXPECT_THAT(second.explanation, HasSubstr("fails more often: 2 of 2 since then, 1 of 20 before"));
   const NightlyCase later = classify("ppppppppppFpppppppppFFFF");
   EXPECT_EQ(later.status, CaseStatus::still_failing);
   EXPECT_FALSE(later.is_new) << "the morning before had reported it";
@@ -99,7 +98,8 @@ TEST(NightlyReport, ExpectedFailureIsKnown) {
 
 TEST(NightlyReport, KnownBugThatNeverReproducedBeforeIsNew) {
   NightlyHistory history;
-  history.add_verdicts("Bug.B", "ppp").add_result("Bug.B", 3, 'F').expected_failure_reason = "a known bug";
+  history.add_verdicts("Bug.B", "ppp").add_result("Bug.B", 3, 'F', 10, "k2").expected_failure_reason =
+      "a known bug";
   EXPECT_EQ(history.build_report().cases.at(0).status, CaseStatus::new_failure);
 }
 
@@ -214,17 +214,24 @@ TEST(NightlyReport, LeavesOutReportsOfPassedCasesAndFirstExpectedFailures) {
   EXPECT_THAT(reports_after('E', ""), SizeIs(1));
 }
 
-TEST(NightlyReport, EveryFailureOfNewFuzzerProgramsIsNew) {
-  for (const char* letters : {"pFpppF", "pppFF"})
-    EXPECT_TRUE(NightlyHistory()
-                    .add_verdicts("Fuzz.NewProgramsMatchTheModel", letters)
-                    .build_report()
-                    .has_anything_new())
-        << letters;
-  EXPECT_FALSE(NightlyHistory()
-                   .add_verdicts("Fuzz.FixedProgramsMatchTheModel", "pFF")
-                   .build_report()
-                   .has_anything_new());
+TEST(NightlyReport, SkipOfACaseThatRanIsNewOnce) {
+  const auto is_new = [](const char* letters) {
+    return NightlyHistory().add_verdicts("A.B", letters).build_report().has_anything_new();
+  };
+  EXPECT_TRUE(is_new("ppS"));
+  EXPECT_TRUE(is_new("p------------S"));
+  EXPECT_FALSE(is_new("pSS"));
+  EXPECT_FALSE(is_new("S"));
+  NightlyHistory history;
+  history.add_verdicts("A.B", "pp").add_result("A.B", 2, 'S').was_cut_off = true;
+  EXPECT_FALSE(history.build_report().has_anything_new());
+  EXPECT_TRUE(history.add_verdicts("A.B", "---S").build_report().has_anything_new());
+}
+
+TEST(NightlyReport, PassOnAKernelThatLostDataIsNotFlaky) {
+  NightlyHistory history;
+  history.add_verdicts("A.B", "p-p").add_result("A.B", 1, 'F').findings = {{.id = {}, .of_data = true}};
+  EXPECT_EQ(history.build_report().cases.at(0).status, CaseStatus::still_failing);
 }
 
 TEST(NightlyReport, FindsSlowdownInOneNightWithRepetitions) {

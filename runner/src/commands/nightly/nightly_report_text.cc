@@ -94,7 +94,15 @@ std::string nightly_report_headline(const NightlyReport& nightly) {
   add(items_marked_new(nightly.duration_changes.slower).size(), "slowdown", "slowdowns");
   add(items_marked_new(nightly.grown_costs).size(), "grown cost", "grown costs");
   add(items_marked_new(nightly.kernel_reports).size(), "new kernel report", "new kernel reports");
-  return parts.empty() ? "Nothing new" : fmt::format("{}", fmt::join(parts, ", "));
+  const size_t newly_skipped = items_marked_new(nightly.missing_cases).size();
+  add(newly_skipped, "case is now skipped", "cases are now skipped");
+  const std::string news = parts.empty() ? "Nothing new" : fmt::format("{}", fmt::join(parts, ", "));
+  parts = {news};
+  add(nightly.cases_with_status(CaseStatus::still_failing).size(), "still failing", "still failing");
+  add(static_cast<size_t>(std::ranges::count_if(nightly.missing_cases, &MissingCase::is_lost)) -
+          newly_skipped,
+      "still skipped", "still skipped");
+  return fmt::format("{}", fmt::join(parts, "; "));
 }
 
 std::string nightly_report_text(const NightlyReport& nightly) {
@@ -116,6 +124,11 @@ std::string nightly_report_text(const NightlyReport& nightly) {
   append_case_lines(out, "known failure", nightly.cases_with_status(CaseStatus::known_failure));
   append_case_lines(out, "fixed", nightly.cases_with_status(CaseStatus::fixed));
   append_case_lines(out, "flaky", nightly.cases_with_status(CaseStatus::flaky));
+  for (const NightlyCase& one : nightly.cases)
+    for (const std::string& reason : one.retry_reasons)
+      out += fmt::format("{:<14}{}: {}\n", "retried", label_of(one.key), to_truncated_line(reason, 160));
+  for (const MissingCase* one : items_marked_new(nightly.missing_cases))
+    out += fmt::format("{:<14}{}: {}\n", "now skipped", label_of(one->key), one->skip_reason);
   for (const MissingCase& one : nightly.missing_configurations)
     out += fmt::format("{:<14}nothing on {} (last {})\n", "did not run", label_of(one.key), one.last_run_id);
   constexpr size_t shown = 10;
@@ -127,7 +140,7 @@ std::string nightly_report_text(const NightlyReport& nightly) {
   return to_valid_utf8(out);
 }
 
-std::string nightly_report_mail(const NightlyReport& nightly, const std::string& page) {
+std::string nightly_report_paragraph(const NightlyReport& nightly) {
   std::string out = nightly_report_headline(nightly);
   std::vector<std::string> details;
   if (!nightly.unfinished_run_ids.empty())
@@ -162,14 +175,20 @@ std::string nightly_report_mail(const NightlyReport& nightly, const std::string&
   const auto add = [&](size_t n, const char* what) {
     if (n > 0) more.push_back(fmt::format("{} {}", n, what));
   };
-  add(nightly.cases_with_status(CaseStatus::still_failing).size(), "still failing");
   add(nightly.cases_with_status(CaseStatus::known_failure).size(), "failing as expected");
   add(nightly.cases_with_status(CaseStatus::fixed).size(), "fixed");
   add(nightly.cases_with_status(CaseStatus::flaky).size(), "flaky");
+  add(static_cast<size_t>(std::ranges::count_if(
+          nightly.cases, [](const NightlyCase& one) { return !one.retry_reasons.empty(); })),
+      "retried");
   add(nightly.missing_cases.size(), "did not run");
   if (!more.empty()) out += fmt::format("; {}", fmt::join(more, ", "));
   for (const MissingCase& one : nightly.missing_configurations) out += ", nothing on " + label_of(one.key);
-  return wrap_words(to_truncated_line(out, 4000) + ". Page: " + page, 78);
+  return to_truncated_line(out, 4000) + ".";
+}
+
+std::string nightly_report_mail(const NightlyReport& nightly, const std::string& page) {
+  return wrap_words(nightly_report_paragraph(nightly) + " Page: " + page, 78);
 }
 
 std::string wrap_words(const std::string& text, size_t columns) {

@@ -23,6 +23,8 @@ std::string occurrences_text(const NightlyKernelReport& report);
 /// Returns the nightly report as text for a terminal, with one line per failure, slowdown or kernel report,
 /// most urgent first.
 std::string nightly_report_text(const NightlyReport& nightly);
+/// Returns the headline, the new findings and the totals in one line.
+std::string nightly_report_paragraph(const NightlyReport& nightly);
 /// Returns the body of a cron job's mail: one paragraph, wrapped at 78 columns. `page` is the location of the
 /// HTML report.
 std::string nightly_report_mail(const NightlyReport& nightly, const std::string& page);

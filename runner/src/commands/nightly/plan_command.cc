@@ -20,9 +20,10 @@
 #include "commands/nightly/balance.h"
 #include "kernel/kernel_argument.h"
 #include "kernel/kernel_ref.h"
+#include "report/history.h"
 #include "report/json.h"
+#include "run/case_times.h"
 #include "stats/statistics.h"
-#include "stats/stored_case.h"
 #include "worker/lab_context.h"
 
 namespace o2lab {
@@ -57,24 +58,7 @@ PlannedConfiguration parse_leg(const std::string& text) {
   return out;
 }
 
-/// Looks up the expected duration of a case: the median of its last runs on the same kernel and topology.
-class HistoricalCaseDurations {
- public:
-  double seconds(const std::string& name, const std::string& flavour, const std::string& topology) {
-    const std::string stored_topology = topology.empty() ? kTopologyPerCase : topology;
-    auto& table = tables_[{flavour, stored_topology}];
-    if (!table) table = history_.median_case_durations(flavour, stored_topology);
-    const auto known = table->find(name);
-    return known == table->end() ? 0 : to_seconds(known->second);
-  }
-
- private:
-  RunHistory history_;
-  std::map<std::pair<std::string, std::string>, std::optional<std::map<std::string, Duration>>> tables_;
-};
-
 void add_cases(NightlyPlan& plan, const PlanOptions& options) {
-  HistoricalCaseDurations known;
   std::vector<std::pair<RunOptions, std::vector<const RegisteredCase*>>> inputs;
   // Skip a case that an earlier leg runs on the same kernel and topology.
   std::set<std::tuple<std::string, std::string, std::string>> planned;
@@ -85,6 +69,7 @@ void add_cases(NightlyPlan& plan, const PlanOptions& options) {
     if (KernelRef(leg.kernel).is_instrumented()) leg_options.omitted_from_lab_test.clear();
     reject_unloadable_scripts(leg_options);
     report_omitted_cases(leg_options, fmt::format("--leg {}:standard", leg.kernel));
+    const RecordedTimes known(options.run.repository, RunHistory::default_file(), leg.kernel, leg.topology);
     std::vector<const RegisteredCase*> cases;
     for (const RegisteredCase& one : all_cases()) {
       const std::string& flavour = effective_flavour(one.spec, leg.kernel);
@@ -93,7 +78,7 @@ void add_cases(NightlyPlan& plan, const PlanOptions& options) {
       if (!is_case_selected(leg_options, one) || !planned.emplace(one.full_name(), flavour, topology).second)
         continue;
       cases.push_back(&one);
-      leg.cases.push_back({one.full_name(), 0, known.seconds(one.full_name(), flavour, leg.topology)});
+      leg.cases.push_back({one.full_name(), 0, to_seconds(known.expected_duration(one.full_name()))});
     }
     build_for_cases(leg_options.run, cases, StopSignalHandler().stop(), BuildExtent::complete);
     inputs.emplace_back(leg_options.run, std::move(cases));
@@ -183,8 +168,8 @@ int plan_command(Args& args) {
       R"(A plan assigns every case to a shard. All hosts therefore use the same partition, a restarted shard gets
 the same cases again, and `o2lab merge --plan` can detect lost cases. The longest cases are assigned first,
 each to the shard with the smallest total so far. The duration of a case is the median of its last five
-runs on the same kernel and topology in the history. A leg omits the cases that an earlier leg runs on the
-same kernel and topology.
+runs on the same kernel and topology in the history, or else its time in cases/times.tsv.
+A leg omits the cases that an earlier leg runs on the same kernel and topology.
 
   o2lab plan --leg stock:all --leg debug:all --leg stock:nightly --shards 3 --out night.json
   GTEST_TOTAL_SHARDS=3 GTEST_SHARD_INDEX=0 o2lab run --plan night.json --leg stock:all

@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/valid_text.h"
+#include "cli/bug_rates.h"
 #include "cli/command.h"
 #include "report/history.h"
 #include "report/json.h"
@@ -34,11 +35,8 @@ std::vector<CaseResultSample> load_samples_from_history(RunHistory& history, con
   ids = matching_run_ids(history, pattern);
   std::vector<CaseResultSample> out;
   for (const StoredCase& one : history.cases(cases, pattern)) {
-    CaseResultSample sample{one.name,
-                            one.verdict,
-                            {{kWholeCaseIntervalName, to_seconds(one.duration)}},
-                            one.flavour,
-                            one.topology};
+    CaseResultSample sample{one.name,    one.verdict,  {{kWholeCaseIntervalName, to_seconds(one.duration)}},
+                            one.flavour, one.topology, one};
     for (const Interval& i : one.intervals)
       if (i.measured) sample.interval_seconds.emplace_back(i.name, to_seconds(*i.measured));
     out.push_back(std::move(sample));
@@ -53,7 +51,8 @@ ordered_json json_of(const std::vector<ComparedVerdict>& verdicts) {
                    {"on", v.kernel_and_topology},
                    {"a", {{"ran", v.a_ran}, {"failed", v.a_failed}}},
                    {"b", {{"ran", v.b_ran}, {"failed", v.b_failed}}},
-                   {"p", v.p_value}});
+                   {"p", v.p_value},
+                   {"new_finding", v.new_finding}});
   return out;
 }
 
@@ -100,8 +99,9 @@ ordered_json json_of(const RunSetComparison& comparison, const std::vector<std::
 void print_verdicts(const char* title, const std::vector<ComparedVerdict>& verdicts) {
   if (!verdicts.empty()) fmt::print("{}\n", title);
   for (const ComparedVerdict& v : verdicts)
-    fmt::print("  {}: {} of {} failed before, {} of {} now, p = {:.2g} (Fisher)\n", v.label(), v.a_failed,
-               v.a_ran, v.b_failed, v.b_ran, v.p_value);
+    fmt::print("  {}: {} of {} failed before, {} of {} now, p = {:.2g} (Fisher)\n{}", v.label(), v.a_failed,
+               v.a_ran, v.b_failed, v.b_ran, v.p_value,
+               v.new_finding.empty() ? "" : "    " + v.new_finding + "\n");
 }
 
 void print(const RunSetComparison& comparison, size_t run_count_a, size_t run_count_b) {
@@ -155,7 +155,7 @@ static int run_compare(const CompareOptions& options) {
       a_history, run_id_pattern_from_argument(a_history, options.runs.at(0)), cases, a_ids);
   const std::vector<CaseResultSample> b = load_samples_from_history(
       b_history, run_id_pattern_from_argument(b_history, options.runs.at(1)), cases, b_ids);
-  const RunSetComparison c = compare(a, b);
+  const RunSetComparison c = compare(a, b, recorded_bug_rate);
   std::vector<StoredRun> b_runs = b_history.stored_runs();
   std::erase_if(b_runs,
                 [&](const StoredRun& run) { return std::ranges::find(b_ids, run.id) == b_ids.end(); });
@@ -187,7 +187,7 @@ int compare_command(Args& args) {
   add_history_dir_option(args, options.results);
   args.add_flag("--json", options.json, "Print JSON");
   args.set_help_footer(
-      R"(Exit: 0 no new failure; 1 a case that never failed on the first side fails on the second; 4 the sides have
+      R"(Exit: 0 no new failure; 1 the second side has a new finding, by the rule of `o2lab morning`; 4 the sides have
 no case in common, or there is no new failure but the second side did not finish.
 A change of a duration is shown with its 95 % Hodges-Lehmann confidence interval. That needs 4 measurements
 on each side, which `o2lab run --repeat 4 CASE` provides.

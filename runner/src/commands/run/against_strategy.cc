@@ -58,15 +58,14 @@ AgainstStrategy::AgainstStrategy(const RunArguments& options, Rounds::Cases case
   for (const RegisteredCase* one : cases_)
     comparisons_.emplace(one->full_name(), KernelComparison(comparison_options()));
   rounds_.emplace(
-      cases_,
-      Rounds::Options{.workers = workers,
-                      .rounds = 2 * static_cast<unsigned>(options.repeat),
-                      .expected_duration = durations_by_name(latest_case_durations(options.run.results_dir)),
-                      .fits = options.jobs == 0 ? fits_this_host(options.run) : Rounds::Fits(),
-                      .is_settled = [this, until_confident](const RegisteredCase& one) {
-                        return until_confident && (comparisons_.at(one.full_name()).is_decided() ||
-                                                   findings_differ(one.full_name()));
-                      }});
+      cases_, Rounds::Options{.workers = workers,
+                              .rounds = 2 * static_cast<unsigned>(options.repeat),
+                              .expected_duration = recorded_durations(options.run),
+                              .fits = options.jobs == 0 ? fits_this_host(options.run) : Rounds::Fits(),
+                              .is_settled = [this, until_confident](const RegisteredCase& one) {
+                                return until_confident && (comparisons_.at(one.full_name()).is_decided() ||
+                                                           findings_differ(one.full_name()));
+                              }});
 }
 
 void AgainstStrategy::on_start(WorkerPool& pool) {

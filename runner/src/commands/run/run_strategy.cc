@@ -16,7 +16,6 @@
 #include "report/outcome.h"
 #include "report/request_options.h"
 #include "report/text.h"
-#include "run/case_times.h"
 #include "run/first_lines.h"
 #include "run/gtest_front.h"
 
@@ -25,16 +24,10 @@ namespace o2lab {
 namespace {
 
 /// Returns a function that gives the expected duration of a case. Durations from the nightly plan take
-/// precedence, because a shard of that plan has no earlier runs. cases/times.tsv fills the gaps.
+/// precedence, because a shard of that plan has no earlier runs.
 std::function<Duration(const RegisteredCase&)> expected_durations(const RunArguments& options) {
-  std::map<std::string, Duration> durations = options.planned_durations.empty()
-                                                  ? latest_case_durations(options.run.results_dir)
-                                                  : options.planned_durations;
-  for (const auto& [name, times] : read_case_times(options.run.repository)) {
-    const double seconds = options.run.accel == Accel::kvm ? times.lab_seconds : times.seconds_with_tcg();
-    durations.emplace(name, std::chrono::duration_cast<Duration>(std::chrono::duration<double>(seconds)));
-  }
-  return durations_by_name(std::move(durations));
+  return options.planned_durations.empty() ? recorded_durations(options.run)
+                                           : durations_by_name(options.planned_durations);
 }
 
 }  // namespace

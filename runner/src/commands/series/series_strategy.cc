@@ -47,8 +47,7 @@ SeriesStrategy::SeriesStrategy(const SeriesOptions& options, const Rounds::Cases
     if (!rows_.back().pending.empty()) with_cells.push_back(one);
     matrix_.rows.push_back(std::move(row));
   }
-  const auto expected = [this, duration_of = durations_by_name(latest_case_durations(
-                                   options_.run.results_dir))](const RegisteredCase& one) {
+  const auto expected = [this, duration_of = recorded_durations(options_.run)](const RegisteredCase& one) {
     return duration_of(one) * std::ssize(rows_[row_index_of(one.full_name())].pending);
   };
   row_scheduler_.emplace(with_cells,

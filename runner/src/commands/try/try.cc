@@ -206,7 +206,7 @@ int run_try(const TryArguments& arguments, const StopFd& stop) {
                  .limits = pool_limits_for(options),
                  .strategy = {.trials = arguments.trials,
                               .cases = {},
-                              .durations = latest_case_durations(options.run.results_dir),
+                              .durations = RecordedTimes(options.run).expected_durations(),
                               .is_suite = suite.has_value()},
                  .base = arguments.base,
                  .whole = arguments.whole,

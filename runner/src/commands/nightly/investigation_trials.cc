@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "commands/nightly/investigation_trials.h"
+
+#include <algorithm>
+
+#include "base/error.h"
+#include "base/paths.h"
+#include "base/strings.h"
+#include "commands/nightly/night_builds.h"
+#include "commands/nightly/night_cases.h"
+#include "commands/nightly/night_items.h"
+#include "kernel/kernel_ref.h"
+#include "kernel/source_commit.h"
+
+namespace o2lab {
+
+namespace {
+
+constexpr uint64_t kBytesOfFirstBuild = 3ULL << 30;
+
+/// Removes what differs between commits and trees: the kernel, the file, numbers, and the log.
+std::string compile_error_id(std::string text) {
+  text = text.substr(0, text.rfind(" (log "));
+  text.erase(0, text.find(contains(text, "error: ") ? "error: " : ": "));
+  std::erase_if(text, [](char c) { return c >= '0' && c <= '9'; });
+  return text;
+}
+
+}  // namespace
+
+InvestigationTrials::InvestigationTrials(Night& night, Investigation& investigation)
+    : night_(night),
+      investigation_(investigation),
+      tree_(night, investigation.row),
+      dir_(night.dir_of(investigation.row) / "bisect" /
+           (investigation.item.empty() ? "build" : fs::path(case_dir_name(investigation.item)).filename())) {
+  fs::create_directories(dir_);
+}
+
+InvestigationTrials::~InvestigationTrials() {
+  if (!has_moved_tree_ || !tree_.is_fetched()) return;
+  const std::optional<HostClock::time_point> deadline = std::exchange(night_.children.deadline, std::nullopt);
+  try {
+    for (const std::string& commit : lines_of_file(night_.dir / "commit")) tree_.check_out(commit);
+  } catch (const std::exception&) {
+    // Each build checks its commit out again.
+  }
+  night_.children.deadline = deadline;
+}
+
+ChildResult InvestigationTrials::build(const std::string& kernel, const fs::path& root) {
+  const Investigation& one = investigation_;
+  if (rows_.contains(kernel)) return {};
+  if (one.saved_kernels.contains(kernel) &&
+      restore_saved_kernels(night_, one.row, night_.options.dir / one.saved_kernels.at(kernel), root)) {
+    rows_[kernel] = one.row;
+    return {};
+  }
+  const std::string& commit = kernel == kGoodEnd  ? one.search.good.commit
+                              : kernel == kBadEnd ? one.search.bad.commit
+                                                  : kernel;
+  if (commit.empty() || commit.ends_with(kDirtySuffix) || tree_.resolve(commit).empty())
+    return {2, "the kernel is no longer in the cache"};
+  has_moved_tree_ = true;
+  tree_.check_out(commit);
+  Configuration row = row_for_tree(one.row, tree_.dir());
+  const std::string first = row.kernel();
+  std::erase_if(row.builds, [&](const std::string& word) {
+    return word != first &&
+           (one.item.empty() ? !KernelRef(word).is_flavour() : word != KernelRef(one.flavour).base().name());
+  });
+  std::vector<std::string> cases;
+  if (!one.item.empty()) cases.push_back(one.item);
+  ChildResult result = build_in_root(night_, row, root, cases, dir_ / "build.log");
+  if (result.code == 0) rows_[kernel] = row;
+  return result;
+}
+
+char InvestigationTrials::judge(const CaseResult& result) const {
+  const Investigation& one = investigation_;
+  if (!result.has_verdict()) return kTrialInconclusive;
+  const std::vector<StoredFinding> findings = findings_to_store(result);
+  // A known bug counts although the run excuses it, because the commit that has lost its fix is wanted.
+  if (shows_known_bug(result.known_bugs, one.bug) ||
+      std::ranges::count(findings, one.finding.id, &StoredFinding::id) > 0)
+    return kTrialBad;
+  const bool has_only_older = std::ranges::all_of(findings, [&](const StoredFinding& finding) {
+    return std::ranges::count(one.older_findings, finding.id) > 0;
+  });
+  const bool was_discarded =
+      std::ranges::count(findings_of_discarded_attempts(result), one.finding.id, id_of) > 0;
+  return has_only_older && !was_discarded ? kTrialGood : kTrialInconclusive;
+}
+
+std::optional<char> InvestigationTrials::run(const std::string& kernel) {
+  const Investigation& one = investigation_;
+  const std::string label = kernel.substr(0, 12);
+  const fs::path root = night_.root_of(one.row, label), results = dir_ / label;
+  const ChildResult built = build(kernel, root);
+  if (!night_.children.has_time()) return std::nullopt;
+  if (built.code != 0) {
+    fmt::print("== {}: {}\n", root.filename().native(), built.error);
+    if (!built.is_compile_error && free_bytes(cache_dir()) < kBytesOfFirstBuild)
+      fail(ErrorKind::environment, "{}", built.error);
+    return one.search.is_for_build && compile_error_id(built.error) == compile_error_id(one.finding.summary)
+               ? kTrialBad
+               : kTrialUnbuildable;
+  }
+  if (one.search.is_for_build) return kTrialGood;
+
+  // The seed may be what makes a case fail. A flaky case gets new seeds, because its rate is compared.
+  const std::map<std::string, std::string> options{
+
+      {"--seed", one.search.usual_rate > 0 ? "" : std::to_string(one.seed)},
+      {"--jobs", "1"},
+      {"--repeat", ""},
+      {"--bundles", "0"},
+      {"--shrink", "0"},
+      {"--results", results}};
+  const Configuration& row = rows_.at(kernel);
+  ChildCommand command =
+      night_.o2lab(row, root, concatenated({{"run"}, run_arguments_for(night_, row, {one.item}, options)}));
+  command.log = dir_ / "trials.log";
+  const size_t earlier_runs = runs_in(results).size();
+  const ChildResult ended = night_.children.run(command);
+  if (!ended.is_result() && !night_.children.has_time()) return std::nullopt;
+  const std::vector<NightRun> runs = runs_in(results);
+  if (runs.size() == earlier_runs) fail(ErrorKind::environment, "cannot run the case again: {}", ended.error);
+  char result = kTrialInconclusive;
+  for (const CaseResult& found : runs.back().run.cases)
+    if (found.full_name() == one.item) result = judge(found);
+  fmt::print("== {}: {}: {}\n", root.filename().native(), one.item,
+             result == kTrialBad    ? "has the finding"
+             : result == kTrialGood ? "does not have the finding"
+                                    : "inconclusive");
+  return result;
+}
+
+bool InvestigationTrials::bisect_patches() {
+  Investigation& one = investigation_;
+  const fs::path root = night_.root_of(one.row, "patches"), results = dir_ / "patches";
+  link_root_to_checkout(root);
+  std::vector<std::string> arguments{"bisect",         one.item, "--kernel",
+                                     one.row.kernel(), "--seed", std::to_string(one.seed)};
+  const std::vector<std::string> of_run = run_arguments_for(night_, one.row, {one.item});
+  if (const auto topology = std::ranges::find(of_run, "--topology"); of_run.end() - topology > 1)
+    arguments.insert(arguments.end(), topology, topology + 2);
+  if (!one.patch_bisection.empty() && fs::exists(one.patch_bisection + "/bisect.json"))
+    arguments = {"bisect", "--resume", one.patch_bisection};
+  const ChildResult ended =
+      night_.children.run(night_.o2lab(one.row, root, concatenated({arguments, {"--results", results}})));
+  if (fs::exists(results / "latest")) one.patch_bisection = fs::canonical(results / "latest");
+  if (ended.code != 0 && !night_.children.has_time()) return false;
+  const std::vector<NightRun> runs = runs_in(results);
+  one.remark +=
+      "; o2lab bisect: " +
+      (runs.empty() || runs.back().run.answers.empty() ? ended.error : runs.back().run.answers.front());
+  return true;
+}
+
+}  // namespace o2lab

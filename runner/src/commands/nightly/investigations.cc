@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "commands/nightly/investigations.h"
+
+#include <algorithm>
+
+#include "base/error.h"
+#include "base/installed.h"
+#include "base/parse_json.h"
+#include "base/shell_words.h"
+#include "commands/nightly/investigation_trials.h"
+#include "commands/nightly/night_cases.h"
+#include "commands/nightly/night_matrix.h"
+#include "report/json.h"
+
+namespace o2lab {
+
+namespace {
+
+std::string command_with_variables(const Night& night, const Configuration& row,
+                                   const std::vector<std::string>& arguments) {
+  std::string out;
+  for (const auto& [name, value] : night.command(row, {}, {}).env)
+    if (row.variables.contains(name) && !value.empty())
+      out += fmt::format("{}={} ", name, shell_line({value}));
+  return out + invoked_program_name() + " " + shell_line(arguments);
+}
+
+Investigation investigation_of(const Night& night, const Configuration& row,
+                               const NightComparison& comparison, const NightlyCase& failed) {
+  const FindingStanding& standing = failed.findings.front();
+  Investigation out;
+  out.night = night.name();
+  out.row = row;
+  out.item = failed.key.name;
+  out.flavour = failed.key.flavour;
+  out.seed = standing.seed;
+  out.finding = standing.finding;
+  out.bug = standing.bug;
+  std::map<std::string, std::string> options{
+      {"--seed", std::to_string(out.seed)}, {"--jobs", ""}, {"--selection", ""}};
+  if (!out.bug.empty()) options["--known-bugs"] = "strict";
+  out.command = command_with_variables(
+      night, row, concatenated({{"run"}, run_arguments_for(night, row, {out.item}, options)}));
+  out.search.bad = comparison.kernels.at(failed.linked_result.run_id);
+  out.search.trials[kBadEnd] = kTrialBad;
+  out.saved_kernels[kBadEnd] = fs::path(night.name()) / row.name / "kernels";
+  const auto good_run = std::ranges::find(comparison.runs, standing.last_good_run_id, &StoredRun::id);
+  if (good_run == comparison.runs.end()) {
+    out.ended_in = out.night;
+    out.remark = "no earlier kernel is known to be good";
+    return out;
+  }
+  out.search.good = comparison.kernels.at(good_run->id);
+  out.search.usual_rate = standing.usual_rate.fraction();
+  // A run is in NIGHT/CONFIGURATION/SHARD/RUN.
+  const fs::path good_night = fs::path(good_run->dir).parent_path().parent_path().parent_path().filename();
+  out.saved_kernels[kGoodEnd] = night.base().empty() ? good_night / row.name / "kernels"
+                                                     : fs::path(night.name()) / row.name / "base-kernels";
+  for (const StoredCase& earlier : comparison.earlier)
+    if (earlier.run_id == good_run->id && key_of(earlier) == failed.key)
+      for (const StoredFinding& finding : earlier.findings) out.older_findings.push_back(finding.id);
+  return out;
+}
+
+}  // namespace
+
+Investigations::Investigations(Night& night)
+    : night_(night), file_((night.base().empty() ? night.options.dir : night.dir) / "investigations.json") {
+  try {
+    if (fs::exists(file_)) parse_json(read_file(file_)).at("investigations").get_to(all_);
+  } catch (const nlohmann::json::exception& error) {
+    fmt::print(stderr, "o2lab: warning: {}: the earlier bisections are lost: {}\n", file_.native(),
+               error.what());
+  }
+  // An old result stays for some time, so that the report can name the culprit of a continuing failure.
+  const auto days_ago = [](int days) { return compact_utc_time(Clock::now() - std::chrono::days(days)); };
+  std::erase_if(
+      all_, [&](const Investigation& one) { return one.night != night.name() && one.night < days_ago(60); });
+  for (Investigation& one : all_)
+    if (one.ended_in.empty() && one.night < days_ago(14)) {
+      one.ended_in = night.name();
+      one.remark = "two weeks of nights had no time for the search: raise --budget";
+    }
+}
+
+void Investigations::save() const {
+  write_file(file_, pretty_json({{"schema", 1}, {"investigations", all_}}));
+}
+
+void Investigations::add_compile_error(const Configuration& row) {
+  const std::vector<std::string> error = lines_of_file(night_.dir_of(row) / "compile-error");
+  const std::string good =
+      night_.base().empty() ? NightMatrix(night_.options.dir).previous_source(night_, row).value("commit", "")
+                            : night_.base();
+  if (error.size() < 2 || good.empty() || good == error[1] ||
+      std::ranges::any_of(all_, [&](const Investigation& one) {
+        return one.item.empty() && (one.search.good.commit == good || one.search.bad.commit == error[1] ||
+                                    one.night == night_.name());
+      }))
+    return;
+  Investigation& one = all_.emplace_back();
+  one.night = night_.name();
+  one.row = row;
+  one.finding.summary = error[0];
+  one.command = command_with_variables(night_, row, {"build", row.kernel()});
+  one.search.is_for_build = true;
+  one.search.good.commit = good;
+  one.search.bad.commit = error[1];
+  one.search.trials[kBadEnd] = kTrialBad;
+}
+
+void Investigations::add_new_failures(const Configuration& row, const NightComparison& comparison) {
+  add_compile_error(row);
+  std::vector<const NightlyCase*> failures;
+  if (row.kind == kCasesKind) failures = comparison.report.cases_with_status(CaseStatus::new_failure);
+  const auto is_of_tonight = [&](const Investigation& one) {
+    return one.night == night_.name() && one.row.name == row.name && !one.item.empty();
+  };
+  // A rerun may have shown since that the case is flaky.
+  std::erase_if(all_, [&](const Investigation& one) {
+    return is_of_tonight(one) && std::ranges::none_of(failures, [&](const NightlyCase* failed) {
+             return failed->key.name == one.item;
+           });
+  });
+  std::ranges::stable_sort(failures, {}, [](const NightlyCase* one) {
+    return std::pair(!one->findings.front().finding.of_data, one->linked_result.duration);
+  });
+  for (const NightlyCase* failed : failures)
+    if (std::ranges::none_of(all_, [&](const Investigation& one) {
+          return is_of_tonight(one) && one.item == failed->key.name;
+        }))
+      all_.push_back(investigation_of(night_, row, comparison, *failed));
+  save();
+}
+
+void Investigations::investigate(Investigation& one) {
+  InvestigationTrials trials(night_, one);
+  std::vector<std::string> suspects;
+  for (const Investigation& other : all_)
+    for (const auto& [kernel, results] : other.search.trials) suspects.push_back(kernel);
+  one.remark.clear();
+  while (night_.children.has_time() && one.ended_in.empty()) {
+    night_.require_free_space();
+    const SearchStep step = next_search_step(one.search, trials.tree(), suspects);
+    if (step.kernel.empty()) {
+      one.culprit = step.culprit;
+      one.remark = step.remark;
+      if (!one.culprit.empty() && one.remark.empty() && !one.older_findings.empty())
+        one.remark = "the case has failed in another way before, which may have hidden this finding";
+      one.is_on_good_kernel = step.is_on_good_kernel;
+      if (!step.needs_patch_bisection || trials.bisect_patches()) one.ended_in = night_.name();
+    } else if (const std::optional<char> result = trials.run(step.kernel)) {
+      one.search.trials[step.kernel] += *result;
+    }
+    save();
+  }
+}
+
+void Investigations::run(const std::string& configuration) {
+  int left = 3;
+  for (Investigation& one : all_) {
+    if (!one.ended_in.empty() || !night_.children.has_time()) continue;
+    if (!configuration.empty() &&
+        (one.row.name != configuration || one.night != night_.name() || left-- <= 0))
+      continue;
+    try {
+      investigate(one);
+    } catch (const Error& error) {
+      if (night_.children.has_time()) one.remark = error.what();
+      save();
+    }
+  }
+}
+
+}  // namespace o2lab

@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "commands/nightly/kernel_tree.h"
+
+#include "base/error.h"
+#include "base/process.h"
+#include "base/sha256.h"
+#include "base/strings.h"
+
+namespace o2lab {
+
+namespace {
+
+constexpr const char* kOwnTreeMarker = ".git/o2lab-nightly";
+
+}  // namespace
+
+void reject_foreign_tree(const NightOptions& options) {
+  const fs::path tree = options.dir / "linux";
+  if (!options.git.empty() && !fs::exists(tree / kOwnTreeMarker) && !entries_matching(tree, "*").empty())
+    fail(ErrorKind::input,
+         "{}: --git would overwrite this directory, which o2lab did not create: choose another --dir",
+         tree.native());
+}
+
+KernelTree::KernelTree(Night& night, const Configuration& row) : night_(night), source_(row.source()) {
+  const NightOptions& options = night.options;
+  if (options.git.empty() || row.has_own_source) {
+    if (contains(row.kernel(), "/")) source_ = row.kernel();
+    dir_ = options.dir / fmt::format("bisect-{:.8}", sha256_of(source_.native()));
+    return;
+  }
+  source_ = dir_ = options.dir / "linux";
+  url_ = options.git.substr(0, options.git.find('#'));
+  if (std::error_code ignored; fs::exists(*url_, ignored)) url_ = fs::canonical(*url_);
+}
+
+std::vector<std::string> KernelTree::query(const std::vector<std::string>& arguments) const {
+  // git would search the parent directories, and find the checkout of o2lab.
+  if (source_.empty() || !fs::exists(source_ / ".git")) return {};
+  const ProgramResult result = run_program(
+      concatenated({{"sh", "-c", "exec git \"$@\" 2>/dev/null", "git", "--no-optional-locks", "-C", source_},
+                    arguments}),
+      Deadline::in_host_time(10min));
+  return split_lines(result.status.ok() ? result.out : "");
+}
+
+void KernelTree::change(const char* purpose, const std::vector<std::string>& arguments) {
+  const fs::path log = night_.options.dir / "git.log";
+  fs::remove(log);
+  const ChildResult result = night_.children.run(
+      {.argv = concatenated({{"git", "-C", dir_, "-c", "gc.autoDetach=false", "-c",
+                              "core.logAllRefUpdates=false", "-c", "init.defaultBranch=main"},
+                             arguments}),
+       .env = {{"GIT_TERMINAL_PROMPT", "0"}},
+       .log = log});
+  if (result.code != 0)
+    fail(ErrorKind::environment, "cannot {}: {}", purpose,
+         concatenated({lines_of_file(log), {result.error}}).front());
+}
+
+void KernelTree::initialize() {
+  write_lines(dir_ / kOwnTreeMarker, {});
+  // A git process that was killed leaves these behind. The lock of the night shows that none is running.
+  for (const fs::path& lock : entries_matching(dir_ / ".git", "*.lock")) fs::remove(lock);
+  change("create a git tree", {"init", "-q"});
+  if (is_fetched()) return;
+  for (const std::string& common : query({"rev-parse", "--path-format=absolute", "--git-common-dir"})) {
+    write_lines(dir_ / ".git/objects/info/alternates", {common + "/objects"});
+    write_lines(dir_ / ".git/shallow", lines_of_file(common + "/shallow"));
+  }
+}
+
+std::string KernelTree::fetch(const std::string& revision, const std::string& ref) {
+  constexpr const char* kPurpose = "fetch the tree of --git";
+  initialize();
+  // git offers the server only the commits that a ref names. Earlier releases have left none.
+  query({"update-ref", "refs/checked-out", "HEAD"});
+  const std::vector<std::string> list_roots{"rev-list", "--max-parents=0", "--all"},
+      roots = query(list_roots);
+  const std::vector<std::string> rest{"-q", "--no-tags", "--update-shallow",
+                                      "--", *url_,       fmt::format("+{}:{}", revision, ref)};
+  change(kPurpose, concatenated({{"fetch", roots.empty() ? "--depth=1" : "--force"}, rest}));
+  // A merged branch that is older than the first fetch has brought the old history, which the first commit
+  // must be connected to. A bisection would otherwise take all of that history for new.
+  if (!roots.empty() && fs::exists(dir_ / ".git/shallow") && query(list_roots) != roots)
+    change(kPurpose, concatenated({{"fetch", "--unshallow"}, rest}));
+  return query({"rev-parse", ref + "^{commit}"}).at(0);
+}
+
+std::string KernelTree::fetch_branch() {
+  const std::string& git = night_.options.git;
+  const std::string branch =
+      contains(git, "#") && !git.ends_with('#') ? git.substr(git.find('#') + 1) : "HEAD";
+  fmt::print("== fetching {}\n", branch);
+  // The refs keep the last good commits of a branch that is rebased.
+  constexpr size_t kMaxRefs = 30;
+  const std::vector<std::string> refs = query({"for-each-ref", "--format=%(refname)", "refs/nights"});
+  for (size_t i = 0; i + kMaxRefs < refs.size(); ++i) query({"update-ref", "-d", refs[i]});
+  return fetch(branch, "refs/nights/" + compact_utc_time(Clock::now()));
+}
+
+std::string KernelTree::resolve(const std::string& revision) {
+  const std::vector<std::string> found =
+      query({"rev-parse", "-q", "--verify", "--end-of-options", revision + "^{commit}"});
+  if (!found.empty()) return found.front();
+  return is_fetched() ? fetch(revision, fmt::format("refs/nights/{}-{:.8}", compact_utc_time(Clock::now()),
+                                                    sha256_of(revision)))
+                      : "";
+}
+
+void KernelTree::check_out(const std::string& commit) {
+  initialize();
+  change("check out a commit", {"checkout", "-q", "--force", "--detach", commit});
+}
+
+std::vector<std::string> KernelTree::changed_files(const std::string& base) {
+  return query({"-c", "diff.autoRefreshIndex=false", "diff", "--name-only", "--no-renames", base, "--"});
+}
+
+std::vector<std::string> KernelTree::first_parent_chain(const std::string& good, const std::string& bad) {
+  if (resolve(good).empty() || resolve(bad).empty()) return {};
+  std::vector<std::string> chain = query({"rev-list", "--first-parent", "--reverse", bad, "^" + good});
+  if (chain.empty()) return chain;
+  if (const std::vector<std::string> parents = parents_of(chain.front()); !parents.empty())
+    chain.insert(chain.begin(), parents.front());
+  return chain;
+}
+
+std::vector<std::string> KernelTree::parents_of(const std::string& commit) {
+  return query({"rev-parse", commit + "^@"});
+}
+
+std::string KernelTree::title_of(const std::string& commit) {
+  const std::vector<std::string> lines = query({"log", "-1", "--no-show-signature", "--format=%s", commit});
+  return fmt::format("{:.12}{}", commit, lines.empty() ? "" : " (\"" + lines.front() + "\")");
+}
+
+}  // namespace o2lab

@@ -1,0 +1,176 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "commands/nightly/night_builds.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+
+#include "base/installed.h"
+#include "base/parse_json.h"
+#include "base/paths.h"
+#include "base/strings.h"
+#include "commands/nightly/kernel_tree.h"
+#include "commands/nightly/night_cases.h"
+#include "commands/nightly/night_items.h"
+#include "kernel/source_commit.h"
+#include "report/json.h"
+
+namespace o2lab {
+
+namespace {
+
+void clear_root(const fs::path& root) {
+  fs::remove_all(root / "build");
+  link_root_to_checkout(root);
+}
+
+/// The servers are optional: without them, the cases Servers.* are skipped and report the reason.
+void build_servers(Night& night, const Configuration& row, const fs::path& root, const fs::path& log) {
+  const fs::path repository = repository_root();
+  ChildCommand command = night.command(row, repository, {"make", "-C", repository, "servers", "RELEASE="});
+  command.log = log;
+  if (::geteuid() == 0 && fs::exists(repository / "Makefile")) night.children.run(command);
+  for (const fs::path& target :
+       {repository / "build/servers", repository / "build/packages", fs::path(o2lab_program())})
+    if (fs::exists(target)) replace_link(root / "build" / target.filename(), target);
+}
+
+/// Links `to` to the builds that the links in `from` name now.
+void link_builds(const fs::path& from, const fs::path& to) {
+  fs::remove_all(to);
+  for (const fs::path& build : entries_matching(from, "*"))
+    if (fs::exists(build)) replace_link(to / build.filename(), fs::canonical(build));
+}
+
+/// Returns the numbers of the fixes that the kernel under test has.
+std::vector<std::string> fixes_of_root(const fs::path& root) {
+  const nlohmann::json info = parse_json(read_file(root / "build/main-kernel/build.json"));
+  std::vector<std::string> fixes = info.value("present_fixes", std::vector<std::string>());
+  for (const nlohmann::json& patch : info.value("patches", nlohmann::json::array()))
+    if (patch.value("origin", "") == "fixes") fixes.push_back(split_at(patch.value("name", "-"), '-').at(0));
+  return fixes;
+}
+
+void record_build(const Night& night, const Configuration& row) {
+  const fs::path build = night.root_of(row) / "build", dir = night.dir_of(row);
+  link_builds(build / "kernel", dir / "kernels");
+  const nlohmann::json info = parse_json(read_file(build / "main-kernel/build.json"));
+  const std::string commit = source_commit_of(build / "main-kernel");
+  write_file(dir / "source.json", pretty_json({{"night", night.name()},
+                                               {"commit", commit},
+                                               {"fixes", fixes_of_root(night.root_of(row))}}));
+  write_lines(dir / "built",
+              {trimmed(fmt::format("{} {} {:.12}{}", row.kernel(), info.at("source").value("version", ""),
+                                   commit, commit.ends_with(kDirtySuffix) ? kDirtySuffix : ""))});
+}
+
+/// Without a base, every failure is new, so a base that does not build is no problem.
+void build_base(Night& night, const Configuration& row, const std::vector<std::string>& cases) {
+  KernelTree tree(night, row);
+  tree.check_out(night.base());
+  const fs::path root = night.root_of(row, "base"), dir = night.dir_of(row);
+  const ChildResult result =
+      build_in_root(night, row_for_tree(row, tree.dir()), root, cases, dir / "build-base.log");
+  if (result.code == 0) {
+    link_builds(root / "build/kernel", dir / "base-kernels");
+    write_lines(dir / "base-fixes", fixes_of_root(root));
+  } else {
+    write_lines(dir / "base-error", {result.error});
+  }
+  if (tree.is_fetched()) tree.check_out(lines_of_file(night.dir / "commit").at(0));
+}
+
+}  // namespace
+
+void link_root_to_checkout(const fs::path& root) {
+  fs::create_directories(root / "build");
+  for (const char* part : {"cases", "images", "kernel-config", "lab", "runner"})
+    if (std::error_code ignored; fs::read_symlink(root / part, ignored) != repository_root() / part)
+      replace_link(root / part, repository_root() / part);
+}
+
+bool is_configuration_built(const Night& night, const Configuration& row) {
+  const fs::path build = night.root_of(row) / "build";
+  return fs::exists(night.dir_of(row) / "built") && fs::exists(build / "image/default") &&
+         (fs::exists(build / "main-kernel") || fs::exists(build / "kernel" / row.kernel()));
+}
+
+void fetch_source_of(Night& night, const Configuration& row) {
+  KernelTree tree(night, row);
+  if (!tree.is_fetched()) return;
+  const fs::path file = night.dir / "commit";
+  // A commit that does not build is fetched again, because it may have been fixed since.
+  if ((row.is_main && night.base().empty()) || !fs::exists(file)) write_lines(file, {tree.fetch_branch()});
+  tree.check_out(lines_of_file(file).at(0));
+}
+
+Configuration row_for_tree(Configuration row, const fs::path& tree) {
+  (contains(row.kernel(), "/") ? row.builds.at(0) : row.variables["KERNEL_SRC"]) = tree;
+  return row;
+}
+
+ChildResult build_in_root(Night& night, const Configuration& row, const fs::path& root,
+                          const std::vector<std::string>& cases, const fs::path& log) {
+  clear_root(root);
+  const auto build = [&](const std::string& what, std::vector<std::string> arguments) {
+    fmt::print("== {}: building {}\n", root.filename().native(), what);
+    ChildCommand command = night.o2lab(row, root, std::move(arguments));
+    command.log = log;
+    ChildResult result = night.children.run(command);
+    result.error = fmt::format("cannot build {}: {}", what, result.error);
+    return result;
+  };
+  for (const std::string& word : concatenated({row.builds, {"image:default"}})) {
+    if (word == "servers") build_servers(night, row, root, log);
+    // Tables of earlier releases list the variants, which are among the builds for the cases.
+    if (word == "servers" || word == "variants") continue;
+    ChildResult result =
+        build(word, {"build", word.starts_with("image:") ? word.substr(word.find(':') + 1) : word});
+    if (result.code != 0) return result;
+    // The link has another name if the kernel is given as a path or a version. `o2lab build` prints its
+    // target.
+    if (word == row.kernel()) replace_link(root / "build/main-kernel", last_line(read_file(log)));
+  }
+  if (cases.empty()) return {};
+  return build("what the cases need",
+               concatenated({{"run", "--build-only"}, run_arguments_for(night, row, cases)}));
+}
+
+ChildResult build_configuration(Night& night, const Configuration& row) {
+  const fs::path dir = night.dir_of(row), root = night.root_of(row), log = dir / "build.log";
+  for (const char* file : {"build.log", "built", "problem", "compile-error", "uses-recorded-version"})
+    fs::remove(dir / file);
+  const std::vector<std::string> cases =
+      row.kind == kCasesKind ? planned_items(night, row) : std::vector<std::string>();
+  ChildResult result = build_in_root(night, row, root, cases, log);
+  if (result.code != 0 && row.source().ends_with("@latest") && !fs::exists(root / "build/main-kernel") &&
+      night.children.has_time()) {
+    write_lines(dir / "uses-recorded-version", {result.error});
+    result = build_in_root(night, row, root, cases, log);
+  }
+  if (result.code == 0) {
+    if (!night.base().empty() && !cases.empty()) build_base(night, row, cases);
+    record_build(night, row);
+    return result;
+  }
+  fs::remove(dir / "uses-recorded-version");
+  if (result.is_compile_error)
+    write_lines(dir / "compile-error", {result.error, KernelTree(night, row).resolve("HEAD")});
+  else if (night.children.has_time())
+    write_lines(dir / "problem", {fmt::format("{} (log: {})", result.error, log.native())});
+  return result;
+}
+
+bool restore_saved_kernels(const Night& night, const Configuration& row, const fs::path& kernels,
+                           const fs::path& root) {
+  const std::vector<fs::path> saved = entries_matching(kernels, "*");
+  if (saved.empty() ||
+      !std::ranges::all_of(saved, [](const fs::path& one) { return fs::exists(one / "build.json"); }))
+    return false;
+  clear_root(root);
+  link_builds(kernels, root / "build/kernel");
+  link_builds(night.root_of(row) / "build/image", root / "build/image");
+  return true;
+}
+
+}  // namespace o2lab

@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "commands/nightly/night_cases.h"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "base/strings.h"
+#include "caseapi/case_stacks.h"
+#include "commands/nightly/night_builds.h"
+#include "commands/nightly/night_comparison.h"
+#include "commands/nightly/night_items.h"
+#include "report/outcome.h"
+#include "reproducer/reproducer_file.h"
+#include "script/script_case.h"
+
+namespace o2lab {
+
+namespace {
+
+bool is_option_named(const std::string& word, const std::string& name) {
+  return word == name || word.starts_with(name + "=");
+}
+
+/// Removes the patterns of the row, which would select more than the named cases.
+void remove_case_patterns(std::vector<std::string>& words, const std::vector<std::string>& items) {
+  std::erase_if(words, [&](const std::string& word) {
+    return is_option_named(word, "--cases") ||
+           std::ranges::any_of(items, [&](const std::string& item) { return item_matches(word, item); });
+  });
+}
+
+/// Gives the runs of a shard the history of their configuration, for their times and their HTML reports.
+/// Shards get a copy, because several hosts must not write to one SQLite file.
+class HistoryForRuns {
+ public:
+  HistoryForRuns(const Night& night, const Configuration& row)
+      : file_(night.shard_dir_of(row) / "history.db"),
+        is_copy_(night.options.action == "shard" || !night.base().empty()) {
+    const fs::path history = night.history_file_of(row);
+    fs::create_directories(history.parent_path());
+    fs::remove(file_);
+    if (!is_copy_) replace_link(file_, history.lexically_relative(file_.parent_path()));
+    if (is_copy_ && fs::exists(history)) fs::copy_file(history, file_);
+  }
+  HistoryForRuns(const HistoryForRuns&) = delete;
+  HistoryForRuns& operator=(const HistoryForRuns&) = delete;
+  ~HistoryForRuns() {
+    std::error_code ignored;
+    if (is_copy_) fs::remove(file_, ignored);
+  }
+
+ private:
+  fs::path file_;
+  bool is_copy_;
+};
+
+/// Continues a run if it was cut short, or if all its remaining cases are due. This keeps the results in one
+/// report, and lets `o2lab run` give up a case that crashes the host again and again.
+ChildResult resume_night_run(Night& night, const Configuration& row, const NightRun& earlier,
+                             std::set<std::string>& attempted) {
+  if (fs::exists(earlier.dir / "not-resumable")) return {};
+  std::vector<std::string> left = Journal::read_request(earlier.dir).cases;
+  for (const CaseResult& one : earlier.run.cases)
+    if (one.verdict != Verdict::error && !is_skipped_by_end_of_run(one, earlier.run))
+      std::erase(left, one.full_name());
+  const std::vector<std::string> due = due_items(night, row, attempted);
+  const auto is_due = [&](const std::string& name) { return std::ranges::count(due, name) > 0; };
+  if (!Journal::is_unfinished(earlier.dir) && (left.empty() || !std::ranges::all_of(left, is_due))) return {};
+  ChildResult result =
+      night.children.run(night.o2lab_with_budget(row, night.root_of(row), {"run", "--resume", earlier.dir}));
+  if (result.code == 2 && result.has_fatal_error) {
+    write_lines(earlier.dir / "not-resumable", {result.error});
+    return {};
+  }
+  attempted.insert(left.begin(), left.end());
+  return result;
+}
+
+/// Runs cases again, by default with a new seed. Returns false if there are none, or if they cannot run.
+bool run_cases_again(Night& night, const Configuration& row, const fs::path& root, const fs::path& results,
+                     const std::vector<std::string>& cases, const std::string& seed = "") {
+  if (cases.empty()) return false;
+  link_root_to_checkout(root);
+  fmt::print("== {}: running {} cases again\n", root.filename().native(), cases.size());
+  const std::vector<std::string> arguments = run_arguments_for(
+      night, row, cases, {{"--seed", seed}, {"--bundles", "0"}, {"--shrink", "0"}, {"--results", results}});
+  return night.children.run(night.o2lab_with_budget(row, root, concatenated({{"run"}, arguments})))
+      .is_result();
+}
+
+/// A case needs the base if it was skipped, or until the base has had each of its findings.
+void run_cases_on_base(Night& night, const Configuration& row) {
+  constexpr size_t kMaxRuns = 3;
+  const fs::path results = night.shard_dir_of(row) / "base";
+  for (size_t round = 0; round < kMaxRuns; ++round) {
+    const NightComparison comparison = compare_shard_with_base(night, row);
+    std::vector<std::string> cases;
+    for (const NightlyCase& one : comparison.report.cases)
+      if (!std::ranges::all_of(one.findings, &FindingStanding::occurred_before))
+        cases.push_back(one.key.name);
+    for (const StoredCase& one : comparison.tonight)
+      if (round == 0 && ((one.verdict == "skip" && !one.was_cut_off) || !one.costs.empty()))
+        cases.push_back(one.name);
+    // Random faults and programs must be the same as with the change.
+    const std::string seed =
+        round == 0 && !cases.empty() ? std::to_string(runs_in(night.shard_dir_of(row)).at(0).run.seed) : "";
+    if (!run_cases_again(night, row, night.root_of(row, "base"), results, cases, seed)) return;
+  }
+}
+
+}  // namespace
+
+std::vector<std::string> run_arguments_for(const Night& night, const Configuration& row,
+                                           const std::vector<std::string>& cases,
+                                           const std::map<std::string, std::string>& overrides) {
+  std::vector<std::string> words = concatenated({row.options, night.options.run_arguments});
+  if (!cases.empty()) {
+    remove_case_patterns(words, concatenated({cases, lines_of_file(night.dir_of(row) / "items")}));
+    // The path of a script must stay, because it defines the case.
+    if (std::ranges::any_of(words, [](const std::string& word) { return is_case_file(word); }))
+      words.push_back(fmt::format("--gtest_filter={}", fmt::join(cases, ":")));
+  }
+  const auto find = [&](const std::string& name) {
+    return std::ranges::find_if(words, [&](const std::string& word) { return is_option_named(word, name); });
+  };
+  const auto set_default = [&](const std::string& name, const std::string& value) {
+    if (find(name) == words.end()) words.insert(words.end(), {name, value});
+  };
+  set_default("--kernel", row.kernel());
+  set_default("--jobs", night.options.jobs);
+  set_default("--selection", "all");
+  // The default depends on the selected cases, but a case must get the same timeouts when it runs alone.
+  if (find("--clock") == words.end() && find("--connect") == words.end())
+    set_default("--topology", kAutoTopology);
+  // The night names each case only to schedule it.
+  if (find("--expected") == words.end()) set_default("--known-bugs", "excuse");
+  for (const auto& [name, value] : overrides) {
+    if (const auto at = find(name); at != words.end())
+      words.erase(at, at + (*at == name && at + 1 != words.end() ? 2 : 1));
+    if (!value.empty()) set_default(name, value);
+  }
+  return concatenated({cases, words});
+}
+
+bool has_unfinished_run(const Night& night, const Configuration& row) {
+  return std::ranges::any_of(entries_matching(night.shard_dir_of(row), "[0-9]*"), [](const fs::path& run) {
+    return Journal::is_unfinished(run) && !fs::exists(run / "not-resumable");
+  });
+}
+
+ChildResult run_due_cases(Night& night, const Configuration& row) {
+  const HistoryForRuns history(night, row);
+  const fs::path results = night.shard_dir_of(row);
+  std::set<std::string> attempted;
+  for (const NightRun& run : runs_in(results))
+    if (ChildResult result = resume_night_run(night, row, run, attempted); !result.is_result()) return result;
+  for (std::vector<std::string> due; !(due = due_items(night, row, attempted)).empty();) {
+    attempted.insert(due.begin(), due.end());
+    ChildResult result = night.children.run(night.o2lab_with_budget(
+        row, night.root_of(row),
+        concatenated({{"run"}, run_arguments_for(night, row, due, {{"--results", results}})})));
+    if (!result.is_result()) return result;
+  }
+  if (fs::exists(night.dir_of(row) / "base-kernels")) run_cases_on_base(night, row);
+  return {};
+}
+
+void rerun_flaky_cases(Night& night, const Configuration& row) {
+  constexpr int kMaxRounds = 8;
+  for (int round = 0; round < kMaxRounds; ++round) {
+    std::vector<std::string> cases;
+    for (const NightlyCase& one : compare_configuration(night, row).report.cases)
+      if (std::ranges::any_of(one.findings, &FindingStanding::needs_rerun)) cases.push_back(one.key.name);
+    if (!run_cases_again(night, row, night.root_of(row), night.dir_of(row) / "reruns", cases)) return;
+  }
+}
+
+}  // namespace o2lab

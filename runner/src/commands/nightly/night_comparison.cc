@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "commands/nightly/night_comparison.h"
+
+#include <algorithm>
+#include <limits>
+
+#include "base/paths.h"
+#include "cli/bug_rates.h"
+#include "commands/nightly/night_items.h"
+#include "report/history.h"
+#include "report/run_events.h"
+#include "report/summary_line.h"
+
+namespace o2lab {
+
+namespace {
+
+constexpr int kComparedRuns = 30, kKeptRuns = 100;
+constexpr const char* kInMemoryDatabase = ":memory:";
+
+void store_night_runs(RunHistory& history, const std::vector<NightRun>& runs) {
+  const std::vector<StoredRun> stored = history.stored_runs();
+  for (const auto& [dir, run] : runs) {
+    const VerdictCounts counts = count_results(run.cases);
+    const auto old = std::ranges::find(stored, run.id, &StoredRun::id);
+    const bool has_events = fs::exists(dir / "events.jsonl");
+    // Reading the events takes long, and `o2lab run` has usually stored the same results.
+    if (has_events && old != stored.end() && old->finished && old->passed == counts.passed &&
+        old->failed == counts.failed && old->skipped == counts.skipped &&
+        old->ended_ns - old->started_ns == run.duration.count())
+      continue;
+    history.add(run, dir,
+                has_events ? split_events_by_case(run, read_events(dir)) : std::vector<CaseEvents>(),
+                {run.id});
+  }
+}
+
+/// Returns the items of a kind other than `cases` as the cases of one run, so that the same rule judges them.
+NightRun items_as_run(const Night& night, const Configuration& row) {
+  NightRun out{night.dir_of(row), {}};
+  out.run.id = night.name();
+  out.run.kernel.flavour = row.kernel();
+  out.run.topology = kTopologyPerCase;
+  out.run.wall_offset =
+      Duration(std::chrono::file_clock::to_sys(fs::last_write_time(night.dir / "shards")).time_since_epoch())
+          .count();
+  std::map<std::string, ItemResult> last;
+  for (const ItemResult& item : item_results_of(night, row))
+    if (item.result != "interrupted") last[item.item] = item;
+  for (const auto& [name, item] : last) {
+    CaseResult& one = out.run.cases.emplace_back();
+    one.suite = row.kind;
+    one.name = name;
+    one.host_time = std::chrono::seconds(item.seconds);
+    for (const Verdict verdict : {Verdict::fail, Verdict::skip, Verdict::error})
+      if (item.result == name_of(verdict)) one.verdict = verdict;
+    for (const std::string& text : item.findings)
+      one.messages.push_back({.text = text, .kind = FindingKind::check});
+    if (one.messages.empty() && !item.reason.empty()) one.messages.push_back({item.reason});
+  }
+  return out;
+}
+
+/// `baseline` may be `history`.
+NightComparison compare_night_runs(const std::vector<NightRun>& runs, RunHistory& history,
+                                   RunHistory& baseline) {
+  NightComparison out;
+  store_night_runs(history, runs);
+  out.runs = history.stored_runs();
+  std::vector<StoredRun> latest;
+  for (const StoredRun& stored : out.runs) {
+    const auto run = std::ranges::find(runs, stored.id, [](const NightRun& one) { return one.run.id; });
+    if (run == runs.end()) continue;
+    latest.push_back(stored);
+    out.kernels[stored.id] = run->run.kernel;
+    std::ranges::move(history.cases("*", stored.id), std::back_inserter(out.tonight));
+  }
+  if (latest.empty()) return out;
+  const int64_t before =
+      &baseline == &history ? latest.front().started_ns : std::numeric_limits<int64_t>::max();
+  if (&baseline != &history) std::ranges::move(baseline.stored_runs(), std::back_inserter(out.runs));
+  out.earlier = baseline.earlier_cases(before, kComparedRuns);
+  out.report = build_nightly_report(latest, out.tonight, out.earlier, baseline.kernel_reports_before(before),
+                                    AcceptedCosts(repository_root()), recorded_bug_rate);
+  for (const NightlyCase& one : out.report.cases)
+    for (const FindingStanding& finding : one.findings)
+      if (!out.kernels.contains(finding.last_good_run_id))
+        out.kernels[finding.last_good_run_id] = baseline.kernel_of_run(finding.last_good_run_id);
+  return out;
+}
+
+/// The results of a proposed change must not enter the history of the branch.
+NightComparison compare_with_base(const std::vector<NightRun>& runs,
+                                  const std::vector<fs::path>& shard_dirs) {
+  RunHistory history(kInMemoryDatabase), base(kInMemoryDatabase);
+  for (const fs::path& shard : shard_dirs) store_night_runs(base, runs_in(shard / "base"));
+  return compare_night_runs(runs, history, base);
+}
+
+}  // namespace
+
+NightComparison compare_configuration(const Night& night, const Configuration& row) {
+  std::vector<NightRun> runs = runs_of(night, row);
+  std::ranges::move(runs_in(night.dir_of(row) / "reruns"), std::back_inserter(runs));
+  if (row.kind != kCasesKind) runs.push_back(items_as_run(night, row));
+  std::erase_if(runs, [](const NightRun& one) { return one.run.cases.empty(); });
+  if (runs.empty()) return {};
+  if (!night.base().empty()) return compare_with_base(runs, entries_matching(night.dir_of(row), "shard-*"));
+  RunHistory history(night.history_file_of(row));
+  return compare_night_runs(runs, history, history);
+}
+
+NightComparison compare_shard_with_base(const Night& night, const Configuration& row) {
+  return compare_with_base(runs_in(night.shard_dir_of(row)), {night.shard_dir_of(row)});
+}
+
+void close_history_of(const Night& night, const Configuration& row) try {
+  if (!night.base().empty() || !fs::exists(night.history_file_of(row))) return;
+  if (night.options.keep) RunHistory(night.history_file_of(row)).prune(kKeptRuns);
+  if (!row.is_main) return;
+  RunHistory own;
+  store_night_runs(own, runs_of(night, row));
+  store_night_runs(own, runs_in(night.dir_of(row) / "reruns"));
+} catch (const Error& error) {
+  fmt::print(stderr, "o2lab: warning: {}\n", error.what());
+}
+
+}  // namespace o2lab

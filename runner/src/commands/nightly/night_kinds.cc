@@ -1,0 +1,206 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "commands/nightly/night_kinds.h"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "base/error.h"
+#include "base/parse_json.h"
+#include "base/paths.h"
+#include "base/process.h"
+#include "base/strings.h"
+#include "base/temporary_dir.h"
+#include "bugs/bug.h"
+#include "commands/nightly/night_cases.h"
+#include "report/stored_runs.h"
+
+namespace o2lab {
+
+namespace {
+
+using ItemNames = std::vector<std::string>;
+
+constexpr const char* kPlantedScript = "runner/tests/nodes/planted_test.sh";
+constexpr const char* kExamplesScript = "runner/tests/nodes/docs_examples.sh";
+
+std::vector<std::string> output_lines_of(Night& night, const Configuration& row,
+                                         std::vector<std::string> argv) {
+  const TemporaryDir dir(cache_dir() / "nightly");
+  ChildCommand command = night.command(row, repository_root(), std::move(argv));
+  command.log = dir.path() / "list";
+  if (const ChildResult result = night.children.run(command); result.code != 0)
+    fail(ErrorKind::input, "configuration {}: {}", row.name,
+         command.argv[0] == o2lab_program() ? result.error : last_line(read_file_or_empty(command.log)));
+  return lines_of_file(command.log);
+}
+
+/// Reads the list in GoogleTest's format.
+ItemNames list_case_items(Night& night, const Configuration& row) {
+  ItemNames out;
+  std::string suite;
+  for (const std::string& line : output_lines_of(night, row,
+                                                 concatenated({{o2lab_program(), "run", "--gtest_list_tests"},
+                                                               run_arguments_for(night, row, {})}))) {
+    if (!line.starts_with(' ')) suite = line.ends_with('.') && !contains(line, " ") ? line : "";
+    if (line.starts_with(' ') && !suite.empty()) out.push_back(suite + split_words(line).at(0));
+  }
+  return out;
+}
+
+ItemNames list_bug_items(Night&, const Configuration&) {
+  return bug_ids(repository_root());
+}
+
+ItemCommand bug_command(Night& night, const Configuration& row, const std::string& item,
+                        const fs::path& results) {
+  return {night.o2lab(row, night.root_of(row),
+                      concatenated({{"repro", item, "--both"}, row.options, {"--results", results}}))};
+}
+
+constexpr const char* kBugNotReproduced = "the bug does not reproduce on its bad kernel";
+
+std::vector<std::string> bug_findings(const fs::path& results) {
+  nlohmann::json counts = try_parse_json(read_file_or_empty(results / "latest" / kReproductionFileName));
+  std::vector<std::string> out;
+  if (!counts.is_object()) return out;
+  if (counts["good"]["shown"] > 0) out.emplace_back("the bug reproduces on its good kernel");
+  for (const char* kernel : {"good", "bad"})
+    if (counts[kernel]["other_failures"] > 0)
+      out.push_back(fmt::format("the case fails in another way on the {} kernel", kernel));
+  if (counts["bad"]["shown"] == 0) out.emplace_back(kBugNotReproduced);
+  return out;
+}
+
+ItemNames list_planted_items(Night& night, const Configuration& row) {
+  return output_lines_of(night, row, {repository_root() / kPlantedScript, "--list"});
+}
+
+ItemCommand planted_command(Night& night, const Configuration& row, const std::string& item,
+                            const fs::path&) {
+  const fs::path root = night.root_of(row);
+  return {night.command(row, root, {root / kPlantedScript, item}),
+          find_program("chromium").empty() ? "needs chromium" : ""};
+}
+
+std::map<std::string, std::vector<std::string>> commands_of_tool_tests(Night& night,
+                                                                       const Configuration& row) {
+  std::map<std::string, std::vector<std::string>> out;
+  for (const std::string& line :
+       output_lines_of(night, row, {repository_root() / "lab/make/ctest.sh", "--list"}))
+    if (const nlohmann::json test = try_parse_json(line);
+        test.is_object() && test.at("labels").at(0) == "nightly")
+      test.at("command").get_to(out[test.at("name")]);
+  out.erase("planted-defects");
+  return out;
+}
+
+ItemNames list_tool_items(Night& night, const Configuration& row) {
+  ItemNames out;
+  for (const auto& [name, command] : commands_of_tool_tests(night, row)) out.push_back(name);
+  return out;
+}
+
+ItemCommand tool_command(Night& night, const Configuration& row, const std::string& item, const fs::path&) {
+  const fs::path root = night.root_of(row);
+  const std::vector<std::string> argv = commands_of_tool_tests(night, row)[item];
+  return {night.command(row, root,
+                        concatenated({{"env", "-C", root, "O2LAB_TEST_KERNEL=" + row.kernel()}, argv})),
+          argv.empty() ? "runner/tests/CMakeLists.txt has no such test" : ""};
+}
+
+ItemNames list_suite_items(Night&, const Configuration&) {
+  return {"pjdfstest", "ocfs2-test", "xfstests", "fsx"};
+}
+
+/// The commands are those of lab/docs/external-suites.md.
+ItemCommand suite_command(Night& night, const Configuration& row, const std::string& item,
+                          const fs::path& results) {
+  const fs::path scripts = repository_root() / "cases/suites",
+                 suite = fs::path(night.options.suites) / (item == "fsx" ? "xfstests" : item);
+  if (night.options.suites.empty() || !fs::is_directory(suite))
+    return {.skip_reason = "needs the built suite in $SUITES/" + suite.filename().native()};
+  std::vector<std::string> rest{scripts / "fsx.sh"};
+  if (item != "fsx") {
+    const std::string script =
+        item == "pjdfstest"
+            ? "in-turn pjdfstest; tests=$PWD/tests; cd $O2LAB_MOUNT; prove -fr $tests"
+            : (item == "xfstests" ? "TESTS='-g clone -g attr -g acl -g exportfs'; " : "ROUNDS=1000; ") +
+                  read_file(scripts / (item + ".sh"));
+    rest = {"--suite", suite, "--timeout", "14400", "--", script};
+    if (const fs::path expected = scripts / (item + ".toml"); fs::exists(expected))
+      rest.insert(rest.begin(), {"--expected", expected});
+  }
+  ItemCommand out{night.o2lab_with_budget(row, night.root_of(row),
+                                          concatenated({{"run", "--kernel", row.kernel()},
+                                                        row.options,
+                                                        night.options.run_arguments,
+                                                        {"--results", results},
+                                                        rest}))};
+  if (item == "fsx") out.command.env["XFSTESTS"] = suite;
+  return out;
+}
+
+ItemNames list_sweep_items(Night&, const Configuration&) {
+  return {"sweep"};
+}
+
+ItemCommand continued_sweep_command(Night& night, const Configuration& row, const std::string&,
+                                    const fs::path& results) {
+  return {night.o2lab_with_budget(row, night.root_of(row),
+                                  concatenated({{"sweep", "--continue", "--kernel", row.kernel(), "--jobs",
+                                                 night.options.jobs, "--results", results},
+                                                row.options}))};
+}
+
+ItemNames list_page_items(Night& night, const Configuration& row) {
+  return output_lines_of(night, row, {repository_root() / kExamplesScript, "--list"});
+}
+
+ItemCommand page_command(Night& night, const Configuration& row, const std::string& item,
+                         const fs::path& results) {
+  return {night.command(row, night.root_of(row), {repository_root() / kExamplesScript, item, results})};
+}
+
+constexpr ItemKind kItemKinds[] = {
+    {.name = kCasesKind, .list = list_case_items},
+    // `o2lab repro` finds a bug with a probability of 99 %, so among dozens one would often be missed.
+    {.name = "bugs",
+     .list = list_bug_items,
+     .command = bug_command,
+     .findings = bug_findings,
+     .finding_to_retry = kBugNotReproduced,
+     .is_parallel = true},
+    {.name = "planted",
+     .list = list_planted_items,
+     .command = planted_command,
+     .is_parallel = true,
+     .needs_checkout = true},
+    {.name = "tools", .list = list_tool_items, .command = tool_command, .needs_checkout = true},
+    {.name = "suites", .list = list_suite_items, .command = suite_command, .has_runs = true},
+    {.name = "sweep",
+     .list = list_sweep_items,
+     .command = continued_sweep_command,
+     .has_runs = true,
+     .skips_by_chance = true,
+     .state_file = "sweep-position.json"},
+    {.name = "manual", .list = list_page_items, .command = page_command, .needs_checkout = true},
+};
+
+}  // namespace
+
+const ItemKind& item_kind_of(const Configuration& row) {
+  for (const ItemKind& kind : kItemKinds)
+    if (row.kind == kind.name) return kind;
+  fail(ErrorKind::input, "{}: {}", row.name, item_kind_error(row.kind));
+}
+
+std::string item_kind_error(const std::string& name) {
+  std::vector<std::string> names;
+  for (const ItemKind& kind : kItemKinds) names.emplace_back(kind.name);
+  return std::ranges::count(names, name) > 0
+             ? ""
+             : fmt::format("\"{}\": no such kind: use one of {}", name, fmt::join(names, ", "));
+}
+
+}  // namespace o2lab

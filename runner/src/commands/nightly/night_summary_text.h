@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Renders the report of a night as text, Markdown and HTML.
+#pragma once
+
+#include "commands/nightly/night_summary.h"
+
+namespace o2lab {
+
+std::string night_headline(const NightSummary& summary);
+std::string night_text(const NightSummary& summary);
+std::string night_markdown(const NightSummary& summary);
+/// The page links only to the nights in NightSummary::kept_nights.
+std::string night_html(const NightSummary& summary);
+
+// The parts that all formats have.
+
+struct CulpritText {
+  std::string title;
+  std::vector<std::pair<std::string, std::string>> fields;
+};
+std::vector<CulpritText> culprit_texts(const NightSummary& summary);
+/// Has at most 20 lines for each topic of a configuration.
+std::vector<std::string> note_lines(const NightSummary& summary);
+/// The first row is the heading.
+std::vector<std::vector<std::string>> overview_rows(const NightSummary& summary);
+
+}  // namespace o2lab

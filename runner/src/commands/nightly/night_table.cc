@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "commands/nightly/night_table.h"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <cstdlib>
+
+#include "base/error.h"
+#include "base/installed.h"
+#include "base/paths.h"
+#include "base/pattern.h"
+#include "base/strings.h"
+#include "base/user_text.h"
+#include "commands/nightly/night_kinds.h"
+#include "kernel/build_request.h"
+#include "kernel/kernel_argument.h"
+
+namespace o2lab {
+
+namespace {
+
+/// Returns a row with the kernel and the variables that every row starts with.
+Configuration row_defaults(const NightOptions& options) {
+  std::string source = build_variable("KERNEL_SRC"), kernel = "stock";
+  if (source.starts_with("~/")) source = build_variable("HOME") + source.substr(1);
+  if (!options.git.empty() || fs::exists(source)) {
+    source = options.git.empty() ? fs::canonical(source) : options.dir / "linux";
+    kernel = "lab";
+  } else if (source.empty()) {
+    source = std::string(kDefaultDebianVersion) + "@latest";
+  }
+  if (!build_variable("KERNEL_CONFIG").empty()) kernel = "custom";
+  if (!options.kernel.empty()) kernel = options.kernel;
+  if (contains(kernel, "/") && fs::exists(kernel)) kernel = fs::canonical(kernel);
+  Configuration out;
+  out.builds = {kernel};
+  out.variables["KERNEL_SRC"] = source;
+  for (const char* name : {"SERIES", "FIXES", "RELEASE", "KERNEL_CONFIG"})
+    if (!build_variable(name).empty()) out.variables[name] = build_variable(name);
+  return out;
+}
+
+std::string table_of_legs(const NightOptions& options) {
+  std::string out;
+  for (const std::string& leg : split_words(options.legs)) {
+    const size_t colon = leg.find(':');
+    const std::string kernel = leg.substr(0, colon),
+                      selection = colon == std::string::npos ? "all" : leg.substr(colon + 1);
+    out += fmt::format("{0}-{1} | cases | {2} | | --selection {1} --topology {3} {4}\n",
+                       contains(kernel, "/") ? resolve_kernel_argument(kernel).name() : kernel, selection,
+                       kernel, selection == "nightly" ? "kernel-defaults" : "short",
+                       fmt::join(options.patterns, " "));
+  }
+  return out;
+}
+
+Configuration parse_row(const std::string& line, const std::string& place, Configuration row) {
+  static const Pattern name("[A-Za-z0-9][A-Za-z0-9.@_-]*"), assignment("([A-Za-z_][A-Za-z0-9_]*)=(.*)");
+  const std::vector<std::string> columns = split_at(line + " ", '|');
+  if (columns.size() != 5 && columns.size() != 6)
+    fail(ErrorKind::input, "{}: a row needs five columns: name | kind | builds | variables | options", place);
+  row.name = trimmed(columns[0]);
+  row.kind = trimmed(columns[1]);
+  if (!name.match_whole(row.name))
+    fail(ErrorKind::input, "{}: \"{}\": a name consists of letters, digits and .@_-", place, row.name);
+  if (const std::string error = item_kind_error(row.kind); !error.empty())
+    fail(ErrorKind::input, "{}: {}", place, error);
+  const std::string default_kernel = std::exchange(row.builds, split_words(columns[2])).at(0);
+  if (row.builds.empty() || contains(row.kernel(), ":"))
+    fail(ErrorKind::input, "{}: the column builds must start with a kernel", place);
+  constexpr std::string_view kPlaceholder = "KERNEL";
+  for (std::string& word : row.builds) {
+    if (word.starts_with(kPlaceholder)) word.replace(0, kPlaceholder.size(), default_kernel);
+    if (word == "patched") word = "stock";
+  }
+  for (const std::string& word : split_words(columns[3])) {
+    const std::optional<Pattern::Match> match = assignment.match_whole(word);
+    if (!match) fail(ErrorKind::input, "{}: {}: write a variable as NAME=VALUE", place, word);
+    row.variables[match->groups[1]] = match->groups[2];
+    row.has_own_source = row.has_own_source || match->groups[1] == "KERNEL_SRC";
+  }
+  row.options = split_words(columns[4]);
+  if (columns.size() == 6) row.paths = split_words(columns[5]);
+  return row;
+}
+
+bool lists_file(const Configuration& row, const std::string& file) {
+  return std::ranges::any_of(row.paths, [&](const std::string& path) {
+    return wildcard_matches(path, file) || file.starts_with(trimmed(path, "/") + "/");
+  });
+}
+
+}  // namespace
+
+std::vector<Configuration> read_night_table(const NightOptions& options) {
+  const bool has_legs = options.table.empty() && !options.legs.empty();
+  std::string file = has_legs ? "LEGS" : options.table;
+  if (file.empty()) file = repository_root() / "lab/nightly/configurations";
+  const Configuration defaults = row_defaults(options);
+  std::vector<Configuration> out;
+  int number = 0;
+  for (const std::string& line : split_lines(has_legs ? table_of_legs(options) : read_user_text_file(file))) {
+    const std::string place = fmt::format("{}:{}", file, ++number);
+    if (trimmed(line).empty() || trimmed(line).starts_with('#')) continue;
+    Configuration row = parse_row(line, place, defaults);
+    if (std::ranges::count(out, row.name, &Configuration::name) > 0) {
+      if (has_legs) continue;
+      fail(ErrorKind::input, "{}: {}: an earlier row has this name", place, row.name);
+    }
+    if (item_kind_of(row).needs_checkout && is_installed()) {
+      if (options.table.empty()) continue;
+      fail(ErrorKind::input, "{}: the kind {} tests o2lab itself: run it in a checkout", place, row.kind);
+    }
+    row.is_main = out.empty();
+    out.push_back(std::move(row));
+  }
+  if (out.empty()) fail(ErrorKind::input, "{}: has no configuration", file);
+  std::vector<std::string> names;
+  for (const Configuration& row : out) names.push_back(row.name);
+  for (const std::string& name : options.only)
+    if (std::ranges::count(names, name) == 0)
+      fail(ErrorKind::input, "--only {}: no such configuration: there are {}", name, fmt::join(names, " "));
+  return out;
+}
+
+std::vector<Configuration> rows_concerned_by(const std::vector<Configuration>& table,
+                                             const std::vector<std::string>& changed_files) {
+  std::vector<Configuration> out;
+  for (const Configuration& row : table) {
+    const auto concerns_row = [&](const std::string& file) {
+      return lists_file(row, file) ||
+             std::ranges::none_of(table, [&](const Configuration& other) { return lists_file(other, file); });
+    };
+    if (!row.has_own_source &&
+        (row.paths.empty() || changed_files.empty() || std::ranges::any_of(changed_files, concerns_row)))
+      out.push_back(row);
+  }
+  if (!out.empty()) out.front().is_main = true;
+  return out;
+}
+
+bool item_matches(const std::string& pattern, const std::string& item) {
+  return wildcard_matches(pattern, item) || wildcard_matches(pattern + ".*", item) ||
+         wildcard_matches(pattern + "/*", item);
+}
+
+}  // namespace o2lab

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The one rule by which `nightly`, `morning`, `compare` and the CI steps decide whether a finding is new.
+// lab/docs/comparing-failures.md describes it.
+#pragma once
+
+#include <functional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "stats/failure_rate.h"
+#include "stats/stored_case.h"
+
+namespace o2lab {
+
+/// The results of one case, oldest first.
+using CaseResults = std::vector<const StoredCase*>;
+
+/// The most urgent comes first.
+enum class Novelty { is_new, continuing, flaky, known };
+
+/// How one finding of the latest results compares with the earlier results of its case.
+struct FindingStanding {
+  StoredFinding finding;
+  std::string bug = {};  ///< the ID of the known bug, if the finding is one
+  Novelty novelty = Novelty::is_new;
+  std::string explanation = {};
+  std::string since_run_id = {};      ///< the run in which the change began; empty for a flaky finding
+  std::string last_good_run_id = {};  ///< the last run before that without the finding; may be empty
+  uint64_t seed = 0;                  ///< of a result with the finding
+  FailureRate usual_rate = {};        ///< before the change, without the periods of earlier regressions
+  bool occurred_before = false;
+  /// The finding used to be intermittent, and only further trials can show whether it still is.
+  bool needs_rerun = false;
+};
+
+/// The reproducer of a known bug, and the probability that one run of it shows the bug.
+struct BugRate {
+  std::string case_name = {};
+  double rate = 1;
+};
+using BugRateLookup = std::function<BugRate(const std::string& id)>;
+
+struct NoveltyContext {
+  BugRateLookup bug_rate = {};              ///< empty: every bug has the rate 1
+  std::set<std::string> present_bugs = {};  ///< see bugs_in_last_results()
+  double significance_level = 0.01;         ///< for the rise of a failure rate
+};
+
+/// True if these effects (CaseResult::known_bugs) say that the case has met or avoided the bug.
+bool shows_known_bug(const std::map<std::string, std::string>& effects, const std::string& id);
+
+/// Returns the known bugs that the last result with a verdict of any case has shown.
+std::set<std::string> bugs_in_last_results(const CaseResults& all_cases);
+
+/// Classifies each finding and each known bug of `latest`. The most urgent comes first.
+std::vector<FindingStanding> classify_findings(CaseResults earlier, CaseResults latest,
+                                               const NoveltyContext& context = {});
+
+}  // namespace o2lab

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "stats/new_findings.h"
+
+#include <gtest/gtest.h>
+
+#include <deque>
+
+namespace o2lab::new_findings_test {
+
+enum class Kernels { same, changing };
+
+/// Each letter is a run: p passed, T and U timed out, D lost data, B both, O timed out in an older release, K
+/// failed by a known bug, a avoided that bug. The latest results follow the '|'.
+FindingStanding classify(const std::string& letters, Kernels kernels = Kernels::changing,
+                         const NoveltyContext& context = {}) {
+  std::deque<StoredCase> all;
+  CaseResults earlier, latest;
+  for (size_t i = 0; i < letters.size(); ++i) {
+    const char letter = letters[i];
+    if (letter == '|') continue;
+    StoredCase& one = all.emplace_back();
+    one.name = "A.B";
+    one.run_id = std::to_string(i);
+    one.kernel_hash = kernels == Kernels::same ? "k" : one.run_id;
+    one.verdict = letter == 'p' || letter == 'a' ? "pass" : "fail";
+    one.has_details = letter != 'O';
+    one.reason = letter == 'D' ? "lost" : "waited";
+    if (letter == 'T' || letter == 'B' || letter == 'K')
+      one.findings.push_back({{FindingKind::timeout, "", "waited"}, "waited"});
+    if (letter == 'D' || letter == 'B')
+      one.findings.push_back({{FindingKind::audit, "", "lost"}, "lost", true});
+    if (letter == 'U') one.findings.push_back({{FindingKind::timeout, "", "other"}, "other"});
+    if (letter == 'K') one.expected_failure_reason = "known";
+    if (letter == 'K' || letter == 'a') one.known_bugs["bug"] = letter == 'K' ? "excused" : "avoided";
+    (i < letters.find('|') ? earlier : latest).push_back(&one);
+  }
+  return classify_findings(earlier, latest, context).at(0);
+}
+
+NoveltyContext with_rate(double rate) {
+  return {[rate](const std::string&) { return BugRate{"A.B", rate}; }};
+}
+
+TEST(NewFindings, AnotherFindingOfAFailingCaseIsNew) {
+  for (const char* letters : {"pp|D", "pT|D", "pTppp|D", "pTT|B", "pO|D", "KK|B"}) {
+    EXPECT_EQ(classify(letters).novelty, Novelty::is_new) << letters;
+    EXPECT_EQ(classify(letters).finding.summary, "lost") << letters;
+  }
+  EXPECT_EQ(classify("pTT|B").last_good_run_id, "2");
+  for (const char* letters : {"pT|T", "pO|T", "pB|D"})
+    EXPECT_EQ(classify(letters).novelty, Novelty::continuing) << letters;
+}
+
+TEST(NewFindings, LostDataIsNeverFlaky) {
+  EXPECT_EQ(classify("pTpTp|T", Kernels::same).novelty, Novelty::flaky);
+  EXPECT_EQ(classify("pDpDp|D", Kernels::same).novelty, Novelty::is_new);
+  EXPECT_EQ(classify("pDpD|Dp", Kernels::same).novelty, Novelty::continuing);
+}
+
+TEST(NewFindings, FindingThatWasFixedAndReturnsIsNew) {
+  for (const char* letters : {"pppTpppp|T", "pTTTpTTTp|T"})
+    EXPECT_EQ(classify(letters).novelty, Novelty::is_new) << letters;
+}
+
+TEST(NewFindings, RerunsTellAFlakyFailureFromARegression) {
+  EXPECT_TRUE(classify("ppTppppTpp|T").needs_rerun);
+  EXPECT_EQ(classify("ppTppppTpp|Tp").novelty, Novelty::flaky);
+  EXPECT_FALSE(classify("ppTppppTpp|Tp").needs_rerun);
+  EXPECT_TRUE(classify("ppTppppTpp|TT").needs_rerun);
+  EXPECT_EQ(classify("ppTppppTpp|TTT").novelty, Novelty::is_new);
+  EXPECT_FALSE(classify("ppTppppTpp|TTT").needs_rerun);
+  EXPECT_EQ(classify("ppTppppTppTTT|T").novelty, Novelty::continuing);
+  EXPECT_EQ(classify("ppTppppTppTTTTTTTTp|TTT").novelty, Novelty::is_new)
+      << "a regression is not the usual rate";
+}
+
+TEST(NewFindings, KnownBugIsNewUnlessItsRateExplainsTheAbsence) {
+  const auto novelty = [](const char* letters, double rate) {
+    return classify(letters, Kernels::changing, with_rate(rate)).novelty;
+  };
+  EXPECT_EQ(novelty("|K", 1), Novelty::known);
+  EXPECT_EQ(novelty("KK|K", 1), Novelty::known);
+  EXPECT_EQ(novelty("p|K", 1), Novelty::is_new);
+  EXPECT_EQ(novelty("KKp|K", 1), Novelty::is_new);
+  EXPECT_EQ(novelty("pK|K", 1), Novelty::continuing);
+  EXPECT_EQ(novelty("pp|K", 0.8), Novelty::known);
+  EXPECT_EQ(novelty("ppp|K", 0.8), Novelty::is_new);
+  EXPECT_EQ(classify("ppp|K", Kernels::same).novelty, Novelty::known);
+}
+
+TEST(NewFindings, StepThatIsNowOmittedForAKnownBugIsNew) {
+  EXPECT_EQ(classify("pp|a").novelty, Novelty::is_new);
+  EXPECT_EQ(classify("pa|a").novelty, Novelty::known);
+  EXPECT_EQ(classify("pp|a", Kernels::changing, {.present_bugs = {"bug"}}).novelty, Novelty::known);
+}
+
+TEST(NewFindings, CaseThatAlwaysFailsInOneOfTwoRareWaysIsNew) {
+  EXPECT_TRUE(classify("ppTppppUpp|TU", Kernels::same).needs_rerun);
+  EXPECT_EQ(classify("ppTppppUpp|TUT", Kernels::same).novelty, Novelty::is_new);
+}
+
+}  // namespace o2lab::new_findings_test
