@@ -10,11 +10,11 @@ source "$O2LAB_ROOT/lab/nfs.bash"
 
 acknowledged() { node3 "awk '/^ack/ { last = \$2 } END { print last + 0 }' /run/acks"; }
 has_acknowledged() { (($(acknowledged) >= $1)); }
-expect_records() { # FILE COUNT: on node2, the file has no damaged record, and at least COUNT records
+stored_records() { # prints the number of records that node2 reads, and fails if one is damaged
   local summary last
-  summary=$(node2 o2work check "$1")
+  summary=$(node2 o2work check /mnt/export/log) || return
   last=$(sed -n 's/.* last=\([0-9]*\).*/\1/p' <<<"$summary")
-  ((${last:-0} >= $2)) || { echo "acknowledged writes were lost: ${last:-0} of $2 records are left"; exit 1; }
+  echo "${last:-0}"
 }
 
 nfs_serve node1
@@ -22,6 +22,7 @@ nfs_mount node3
 node3 'mkdir /nfs/directory && echo content >/nfs/directory/file'
 # This process holds the handles of a directory and of a file. After the renames, no lookup by name can replace them.
 holder=$(node3 'cd /nfs/directory && exec 3<file && { setsid sleep 900 >/dev/null 2>&1 & echo $!; }')
+node3 touch /nfs/log
 node1 'cd /mnt/export && mv directory/file directory/renamed && mv directory moved && sync'
 writer=$(node3 'setsid o2work append /nfs/log --node 3 --interval-ms 100 >/run/acks 2>&1 & echo $!')
 wait_until 60 has_acknowledged 20
@@ -29,7 +30,7 @@ wait_until 60 has_acknowledged 20
 fault kill node1
 # Without a server, the client cannot send any record again, which would hide a loss.
 before=$(acknowledged)
-expect_records /mnt/export/log "$before"
+survived=$(stored_records)
 
 nfs_serve node2
 wait_until 150 has_acknowledged $((before + 20))
@@ -37,5 +38,8 @@ expect content node3 "dd if=/proc/$holder/fd/3 iflag=direct status=none"
 expect renamed node3 "ls /proc/$holder/cwd/"
 node3 "kill $holder $writer"
 wait_until 30 node3 umount /nfs
-expect_records /mnt/export/log "$(acknowledged)"
 nfs_stop node2
+# This check is late, so that the handles are also tested on a kernel with the bug dsync-write-lost.
+((survived >= before)) || { echo "acknowledged writes were lost: $survived of $before records are left"; exit 1; }
+stored=$(stored_records)
+(($(acknowledged) <= stored)) || { echo "writes to the second server were lost: $stored records are left"; exit 1; }
