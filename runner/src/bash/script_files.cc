@@ -82,6 +82,8 @@ class ScriptDependencyFinder {
     for (const std::string& word : syntax.for_list_and_redirection_words) scan_word(word, "<", folder);
   }
 
+  void add_named(const fs::path& path) { add(path, false); }
+
   std::vector<ScriptFile> files() const {
     std::vector<ScriptFile> out;
     for (const auto& [name, file] : files_) out.push_back(file);
@@ -275,9 +277,11 @@ class ScriptDependencyFinder {
 
 }  // namespace
 
-std::vector<ScriptFile> files_used_by_script(const fs::path& script, std::string_view text) {
+std::vector<ScriptFile> files_used_by_script(const fs::path& script, std::string_view text,
+                                             const std::vector<fs::path>& named) {
   ScriptDependencyFinder finder(fs::absolute(script));
   finder.scan(text, ".");
+  for (const fs::path& path : named) finder.add_named(path);
   return finder.files();
 }
 

@@ -18,7 +18,8 @@ struct ScriptFile {
 
 /// Returns the files that `text`, or a file that it sources, refers to: as `$(dirname "$0")/NAME`, through a
 /// variable with that directory, or after a `cd` to it. A directory is expanded to its files. The result is
-/// sorted by name.
-std::vector<ScriptFile> files_used_by_script(const fs::path& script, std::string_view text);
+/// sorted by name. `named` are further files, relative to the script's directory.
+std::vector<ScriptFile> files_used_by_script(const fs::path& script, std::string_view text,
+                                             const std::vector<fs::path>& named = {});
 
 }  // namespace o2lab

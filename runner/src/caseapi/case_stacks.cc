@@ -14,6 +14,7 @@
 #include "caseapi/topology_file.h"
 #include "stack/file_systems.h"
 #include "stack/stack.h"
+#include "stack/volume_fit.h"
 #include "storage/storage.h"
 
 namespace o2lab {
@@ -172,6 +173,12 @@ Topology topology_of_case(const CaseSpec& spec, const std::string& run_topology)
     fail(ErrorKind::input, "{}.{}: {}", spec.suite, spec.name, error);
   const StorageRow& storage = storage_named(topology.storage);
   topology.require({.modules = storage.modules, .packages = storage.packages});
+  try {
+    fit_cluster_to_volumes(topology, {spec.nodes, spec.volumes, spec.ready});
+  } catch (const Error& error) {
+    if (spec.manual) throw;
+    fail(error.kind(), "{}.{}: {}", spec.suite, spec.name, error.what());
+  }
   return topology;
 }
 

@@ -45,9 +45,11 @@ StackChoice stacks_for_storage(StackChoice choice, const std::string& storage) {
     fail(ErrorKind::input, "--storage: {}", error);
   const std::string& needed = storage_named(storage).stack;
   if (needed.empty()) return choice;
-  if (!choice.stacks.empty() && std::ranges::count(choice.stacks, needed) == 0)
-    fail(ErrorKind::input, "--storage: {}", storage_error(storage, choice.stacks.front(), ""));
-  choice.stacks = {needed};
+  if (choice.stacks.empty()) choice.stacks = {needed};
+  const std::string first = choice.stacks.front();
+  std::erase_if(choice.stacks,
+                [&](const std::string& stack) { return !storage_error(storage, stack, "").empty(); });
+  if (choice.stacks.empty()) fail(ErrorKind::input, "--storage: {}", storage_error(storage, first, ""));
   return choice;
 }
 

@@ -65,7 +65,7 @@ TEST_F(ChooseStorage, NameOfAVariantIsEnoughToFindIt) {
 TEST_F(ChooseStorage, RefusalsNameTheCause) {
   EXPECT_THAT(refusal("raid", {}, "*"), HasSubstr("--storage: \"raid\" is not a storage set-up"));
   EXPECT_EQ(refusal("lvm", {{"o2cb"}, {}}, "*"),
-            "--storage: the storage lvm does not work on the stack o2cb: use the stack dlm");
+            "--storage: the storage lvm does not work on the stack o2cb: use the stack dlm or controld");
   EXPECT_EQ(refusal("4k", {}, "OnStorage.Lvm"), "OnStorage.Lvm: the case requires the storage lvm");
   EXPECT_THAT(refusal("multipath", {}, "OnStorage.Booted"), HasSubstr("cannot run on the storage multipath"));
   EXPECT_THAT(refusal("4k", {}, "OnStorage.Small"), HasSubstr("blocks of 1024 bytes"));

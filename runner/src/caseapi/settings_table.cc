@@ -11,6 +11,7 @@
 #include "cluster/requirements_text.h"
 #include "kernel/kernel_ref.h"
 #include "stack/file_systems.h"
+#include "stack/o2cb_import.h"
 #include "stack/stack.h"
 #include "storage/storage.h"
 
@@ -44,6 +45,25 @@ template <class TopologyOrCase>
 void set_storage_name(const SettingValue& value, TopologyOrCase& out) {
   out.storage = lower_case(value.text);
   reject_setting_if(value, storage_name_error(out.storage));
+}
+
+template <class TopologyOrCase>
+void set_disk_image(const SettingValue& value, TopologyOrCase& out) {
+  out.requirements.disk_image = path_of(value);
+}
+
+template <class TopologyOrCase>
+void set_disk_heartbeat(const SettingValue& value, TopologyOrCase& out) {
+  out.requirements.heartbeat = choice_of(value, {"local", "global"});
+}
+
+template <class TopologyOrCase>
+void set_node_service(const SettingValue& value, TopologyOrCase& out) {
+  out.requirements.o2cb_service = choice_of(value, {"o2cb"}) == "o2cb";
+}
+
+uint64_t disk_size_of(const SettingValue& value) {
+  return size_of(value, 64ULL << 20, kMaxDiskBytes);
 }
 
 int cpu_count_of(const SettingValue& value) {
@@ -114,10 +134,13 @@ void add_kernels_by_node(const SettingValue& value, CaseSpec& out) {
 
 /// A path starts at the current directory if the file is there, and otherwise at the script's directory.
 void set_case_topology(const SettingValue& value, CaseSpec& out) {
-  std::error_code ignored;
   const bool is_beside_script = !value.text.empty() && !has_topology(value.text) &&
-                                !fs::exists(value.text, ignored) && fs::exists(path_of(value), ignored);
-  out.topology = is_beside_script ? path_of(value).native() : value.text == "short" ? "" : value.text;
+                                !is_topology_path(value.text) &&
+                                is_topology_path(value.text, value.directory);
+  out.topology = is_beside_script || value.text == "short" ? "" : value.text;
+  if (is_beside_script)
+    for (const fs::path& file : topology_files_in(value.text, value.directory))
+      out.topology += (out.topology.empty() ? "" : ",") + fs::absolute(file).native();
 }
 
 void set_ready_state(const SettingValue& value, CaseSpec& out) {
@@ -188,6 +211,13 @@ const std::vector<Setting>& all_settings() {
                          t.fence_method = choice_of(v, {"reset", "panic"}) == "panic" ? FenceMethod::panic
                                                                                       : FenceMethod::reset;
                        }),
+      {.name = "Service",
+       .option = "--service",
+       .toml_key = "cluster.service",
+       .help = "With o2cb, the nodes get that service and its configuration files",
+       .to_topology = set_node_service<Topology>,
+       .to_case = set_node_service<CaseSpec>,
+       .choices = {"o2cb"}},
 
       {.name = "Memory",
        .option = "--memory",
@@ -230,9 +260,21 @@ const std::vector<Setting>& all_settings() {
           "Kernel options: CONFIG_SECURITY_SMACK=y. If the kernel has other values, a whole kernel is compiled, once",
           R"(CONFIG_.*|\w+=[ymn])"),
 
-      topology_setting(
-          "disk.size", TomlType::size,
-          [](const SettingValue& v, Topology& t) { t.disk_size = size_of(v, 64ULL << 20, kMaxDiskBytes); }),
+      {.name = "DiskSize",
+       .option = "--disk-size",
+       .toml_key = "disk.size",
+       .toml_type = TomlType::size,
+       .help = "Size of each shared disk, a sparse file: 64M to 16T. Default: that of the topology",
+       .to_topology = [](const SettingValue& v, Topology& t) { t.disk_size = disk_size_of(v); },
+       .to_case = [](const SettingValue& v, CaseSpec& c) { c.requirements.disk_size = disk_size_of(v); },
+       .mistake = kAnyValue},
+      {.name = "DiskImage",
+       .option = "--disk-image",
+       .toml_key = "disk.image",
+       .help = "A raw image or an o2image dump to use as the first volume. The file is never changed",
+       .to_topology = set_disk_image<Topology>,
+       .to_case = set_disk_image<CaseSpec>,
+       .mistake = kAnyValue},
       {.name = "Volumes",
        .option = "--volumes",
        .toml_key = "disk.volumes",
@@ -250,7 +292,7 @@ const std::vector<Setting>& all_settings() {
       {.name = "Format",
        .option = "--format",
        .toml_key = "disk.format",
-       .help = "Additional mkfs options: '-b 1024 -C 65536 --fs-features=usrquota'",
+       .help = "Options of mkfs, or a whole mkfs command: '-b 1024 -C 65536 --fs-features=usrquota'",
        .to_topology = add_format<Topology>,
        .to_case = add_format<CaseSpec>,
        .accumulates = true,
@@ -266,7 +308,8 @@ const std::vector<Setting>& all_settings() {
        .mistake = kAnyValue,
        .choices = {"ocfs2", "gfs2"}},
       required_list_setting("Mount", "--mount", "disk.mount",
-                            "Mount options of the volumes: noatime,data=writeback"),
+                            "Mount options, or a line of fstab or /proc/mounts: noatime,data=writeback",
+                            R"((\S+\s+){2,4}(ocfs2|gfs2)\s+\S*[,=].*)"),
       {.name = "Storage",
        .toml_key = "disk.storage",
        .to_topology = set_storage_name<Topology>,
@@ -275,6 +318,14 @@ const std::vector<Setting>& all_settings() {
        .default_text = kPlainStorage,
        .choices = storage_names()},
 
+      {.name = "Heartbeat",
+       .option = "--heartbeat",
+       .toml_key = "heartbeat.mode",
+       .help = "The disk heartbeat of o2cb: local or global. Default: that of the volume, or local",
+       .to_topology = set_disk_heartbeat<Topology>,
+       .to_case = set_disk_heartbeat<CaseSpec>,
+       .default_text = "local",
+       .choices = {"local", "global"}},
       topology_setting("heartbeat.dead_threshold", TomlType::integer,
                        [](const SettingValue& v, Topology& t) {
                          t.dead_threshold = static_cast<unsigned>(number_of(v, 3, 254));

@@ -9,6 +9,7 @@
 #include "base/toml_reader.h"
 #include "base/user_text.h"
 #include "caseapi/settings.h"
+#include "stack/o2cb_import.h"
 #include "stack/stack.h"
 #include "storage/storage.h"
 
@@ -78,6 +79,13 @@ Topology parse_topology(std::string_view text, const fs::path& display_path) {
 }
 
 Topology load_topology(const fs::path& file) {
+  if (const std::optional<ImportedCluster> imported = import_o2cb_cluster(file)) {
+    Topology out = parse_topology(imported->toml, imported->file);
+    out.name = out.cluster;
+    out.converted_toml = imported->toml;
+    out.warnings = imported->warnings;
+    return out;
+  }
   std::error_code error;
   if (!fs::is_regular_file(file, error))
     fail(ErrorKind::input, "{}: no such topology file{}", file.native(),
@@ -102,7 +110,8 @@ bool has_topology(const std::string& name) {
 }
 
 Topology find_topology(const std::string& name_or_path) {
-  if (name_or_path.find('/') != std::string::npos || name_or_path.ends_with(".toml"))
+  if (name_or_path.find('/') != std::string::npos || name_or_path.ends_with(".toml") ||
+      (!has_topology(name_or_path) && is_topology_path(name_or_path)))
     return load_topology(name_or_path);
   const fs::path lab = repository_root() / "lab";
   const auto names = topology_names(lab);

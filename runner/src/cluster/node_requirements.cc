@@ -55,7 +55,9 @@ std::vector<std::string> apply_requirements(Node& node, const Requirements& requ
 std::vector<std::string> requirement_warnings(Cluster& cluster) {
   const std::vector<Node*> nodes = cluster.running_nodes();
   if (nodes.empty()) return {};
-  return apply_requirements(*nodes.front(), cluster.topology().requirements);
+  std::vector<std::string> warnings = apply_requirements(*nodes.front(), cluster.topology().requirements);
+  warnings.insert(warnings.end(), cluster.topology().warnings.begin(), cluster.topology().warnings.end());
+  return warnings;
 }
 
 }  // namespace o2lab

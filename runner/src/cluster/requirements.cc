@@ -9,6 +9,7 @@
 #include "base/pattern.h"
 #include "base/strings.h"
 #include "cluster/requirements_text.h"
+#include "storage/mount_line.h"
 
 namespace o2lab {
 
@@ -99,9 +100,7 @@ std::string parse_required_config(const std::string& text, Requirements& out) {
 std::string parse_required_mount_options(const std::string& text, Requirements& out) {
   // The options become part of shell commands and of Pacemaker's XML.
   static const Pattern option("[A-Za-z_][-A-Za-z0-9_]*(=[-A-Za-z0-9_.:/=+@]+)?");
-  std::vector<std::string> words;
-  for (const std::string& word : split_at(text.starts_with("-o ") ? text.substr(3) : text, ','))
-    words.push_back(trimmed(word));
+  const std::vector<std::string> words = mount_options_in(text);
   std::string error =
       word_list_error(words, option, "use mount options with commas, such as noatime,data=writeback");
   if (error.empty()) out.mount.insert(out.mount.end(), words.begin(), words.end());
@@ -129,6 +128,10 @@ void Requirements::add(const Requirements& more) {
   mount.insert(mount.end(), more.mount.begin(), more.mount.end());
   if (more.cpus > 0) cpus = more.cpus;
   if (more.memory > 0) memory = more.memory;
+  if (more.disk_size > 0) disk_size = more.disk_size;
+  if (!more.disk_image.empty()) disk_image = more.disk_image;
+  if (!more.heartbeat.empty()) heartbeat = more.heartbeat;
+  o2cb_service |= more.o2cb_service;
 }
 
 std::string Requirements::mount_options(const std::string& first) const {
@@ -151,6 +154,13 @@ const std::vector<RequirementKey>& requirement_keys() {
          return in.memory > 0 ? fmt::format("{}M", in.memory >> 20) : std::string();
        }},
       {"Mount", parse_required_mount_options, [](const Requirements& in) { return in.mount_options(); }},
+      {"DiskSize", nullptr,
+       [](const Requirements& in) {
+         return in.disk_size > 0 ? fmt::format("{}M", in.disk_size >> 20) : std::string();
+       }},
+      {"DiskImage", nullptr, [](const Requirements& in) { return in.disk_image; }},
+      {"Heartbeat", nullptr, [](const Requirements& in) { return in.heartbeat; }},
+      {"Service", nullptr, [](const Requirements& in) { return std::string(in.o2cb_service ? "o2cb" : ""); }},
   };
   return keys;
 }

@@ -6,6 +6,7 @@
 
 #include "base/toml_reader.h"
 #include "cluster/requirements_text.h"
+#include "storage/mkfs_options.h"
 
 namespace o2lab {
 
@@ -18,13 +19,7 @@ const char* name_of(HeartbeatMode mode) {
 }
 
 std::string format_error(const std::string& options) {
-  constexpr std::string_view allowed = "-_=,. ";
-  for (const char c : options)
-    if (std::isalnum(static_cast<unsigned char>(c)) == 0 && allowed.find(c) == std::string_view::npos)
-      return "mkfs options may contain only letters, digits, spaces and -_=,.";
-  if (!options.empty() && options.front() != '-')
-    return "use options of mkfs.ocfs2, such as -b 1024 -C 65536";
-  return "";
+  return parse_mkfs_options(options).error;
 }
 
 Duration timer_slack(Duration timeout, unsigned hz) {
@@ -41,6 +36,7 @@ void Topology::require(const Requirements& more) {
   requirements.add(more);
   if (more.cpus > 0) vcpus = more.cpus;
   if (more.memory > 0) memory = more.memory;
+  if (more.disk_size > 0) disk_size = more.disk_size;
 }
 
 std::string node_address(int node) {

@@ -46,7 +46,7 @@ void Cluster::grow_disk(int volume, uint64_t bytes) {
   constexpr uint64_t kMebibyte = 1 << 20;
   if (bytes <= shared.size() || bytes > kMaxDiskBytes || bytes % kMebibyte != 0)
     fail(ErrorKind::input,
-         "shared{} cannot grow to {} bytes: use a whole number of MiB above {} MiB, up to 1 TiB", volume,
+         "shared{} cannot grow to {} bytes: use a whole number of MiB above {} MiB, up to 16 TiB", volume,
          bytes, shared.size() / kMebibyte);
   // QEMU waits for the requests in flight before it resizes a disk.
   for (const Node* node : running_nodes())

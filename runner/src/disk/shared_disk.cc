@@ -41,6 +41,11 @@ SharedDisk::SharedDisk(const fs::path& file, uint64_t bytes) : path_(file), size
   if (::ftruncate(fd_.get(), static_cast<off_t>(bytes)) != 0) {
     const int number = errno;
     ::unlink(file.c_str());
+    if (number == EFBIG)
+      fail(
+          ErrorKind::environment,
+          "{}: the host's file system cannot hold a file of {} GiB: use a smaller disk, or --results on XFS or Btrfs",
+          file.native(), bytes >> 30);
     errno = number;
     fail_errno(fmt::format("make {} {} bytes large", file.native(), bytes));
   }

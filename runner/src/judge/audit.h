@@ -63,6 +63,8 @@ inline constexpr const char* kDeletedFilesAuditName = "deleted_files_gone";
 std::set<int> dirty_journals(const fs::path& image);
 /// Runs fsck on the host, read-only, on the disk image of an unmounted volume.
 VolumeCheckResult check_volume(const fs::path& image);
+/// Returns the deadline for one run of fsck, which is later for an image with more data.
+Deadline fsck_deadline(const fs::path& image);
 /// Checks a volume whose nodes were powered off without unmounting. Replays the journals in a copy of the
 /// disk and runs fsck.ocfs2 -fn on the copy. Throws ErrorKind::timeout if the deadline `until` passes.
 void audit_crashed_volume(const SharedDisk& disk, Deadline until);
@@ -79,7 +81,7 @@ void audit_membership_views_agree(AuditResult& result, Cluster& cluster, WaitHub
 /// ErrorKind::check if the nodes still disagree at the deadline `until`. `node_limit` is the time that one
 /// node may take to read all files.
 void audit_file_contents_agree(AuditResult& result, Cluster& cluster, WaitHub& hub, Deadline until,
-                               Duration node_limit);
+                               Duration node_limit, const std::string& omitted_mount = "");
 /// Checks that every record that a writer had synced and acknowledged is in its file, complete and exactly
 /// once.
 void audit_acknowledged_writes(AuditResult& result, Cluster& cluster,

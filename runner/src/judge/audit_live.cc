@@ -60,9 +60,10 @@ void audit_membership_views_agree(AuditResult& result, Cluster& cluster, WaitHub
 }
 
 void audit_file_contents_agree(AuditResult& result, Cluster& cluster, WaitHub& hub, Deadline until,
-                               Duration node_limit) {
+                               Duration node_limit, const std::string& omitted_mount) {
   // The script prints a line "V MOUNTPOINT" for each volume, followed by its files and their attributes.
-  const std::string script = script_for_each_volume("echo \"V $dir\"; o2work sums --facts $dir || exit");
+  const std::string script = script_for_each_volume(
+      "[ $dir != '" + omitted_mount + "' ] || continue; echo \"V $dir\"; o2work sums --facts $dir || exit");
   // A failed write or clone, or a direct write with coherency=buffered, updates the file times only on the
   // local node.
   const FileTimes times = FileTimes::differ;
@@ -76,7 +77,8 @@ void audit_file_contents_agree(AuditResult& result, Cluster& cluster, WaitHub& h
     result.looked_at = contents.summary_of_compared_items;
     if (contents.summary_of_compared_items.empty()) {
       result.outcome = AuditResult::Outcome::skip;
-      result.looked_at = "no volume is mounted on several nodes";
+      result.looked_at = omitted_mount.empty() ? "no volume is mounted on several nodes"
+                                               : "no volume besides the omitted " + omitted_mount;
     }
     return PredicateResult{wrong.empty(), wrong};
   };

@@ -11,6 +11,7 @@
 #include "judge/dlm_audit.h"
 #include "judge/fence_audit.h"
 #include "judge/fence_order_audit.h"
+#include "judge/image_baseline.h"
 #include "judge/node_event_audit.h"
 #include "judge/sbd_record.h"
 #include "judge/silence_audit.h"
@@ -92,8 +93,11 @@ Deadline reading_deadline(const AuditContext& context, Duration minimum) {
 }
 
 void check_same_content(AuditContext& context, AuditResult& result) {
+  const bool omits_image = is_image_too_large_to_read(context);
+  if (omits_image)
+    result.missing_evidence = "the volume from the image has too many files or too much data to read";
   audit_file_contents_agree(result, *context.cluster, *context.wait_hub, context.deadline_in(60s),
-                            reading_deadline(context, 120s).left());
+                            reading_deadline(context, 120s).left(), omits_image ? "/mnt" : "");
 }
 
 void check_acknowledged_writes(AuditContext& context, AuditResult& result) {

@@ -24,7 +24,9 @@ int volume_of_lockspace(const std::vector<Event>& timeline, const std::string& l
   for (const Event& event : timeline) {
     if (!event.is(event_type::kVolumeUuid)) continue;
     const int volume = event.fields.value("volume", 0);
-    if (lockspace == event.fields.value("region", "") || lockspace == gfs2_volume_name(volume)) return volume;
+    if (lockspace == event.fields.value("region", "") ||
+        lockspace == event.fields.value("gfs2_name", gfs2_volume_name(volume)))
+      return volume;
   }
   return -1;
 }

@@ -179,9 +179,14 @@ std::vector<Recovery> find_node_recoveries(const std::vector<Event>& timeline) {
       ended_replays;  // by (node, volume): last incarnation whose replay has ended
   std::map<std::pair<int, int>, int> begun_replays;  // likewise, for replays that have begun
   std::map<std::pair<int, int>, int> mounted;        // incarnation that has the volume mounted
+  std::set<std::pair<int, int>> ever_mounted;
+  const bool has_image = std::ranges::any_of(timeline, [](const Event& event) {
+    return event.is(event_type::kVolumeUuid) && event.fields.value("from_image", false);
+  });
   for (const Event& event : timeline) {
     if (const auto change = parse_mount_or_unmount_event(event, devices)) {
       const std::pair<int, int> key(event.node, change->first);
+      ever_mounted.insert(key);
       if (change->second)
         mounted[key] = std::max(1, histories[event.node].incarnation_at(event.at));
       else
@@ -191,6 +196,8 @@ std::vector<Recovery> find_node_recoveries(const std::vector<Event>& timeline) {
     // A node that mounts replays its own old journal, which is not the recovery of another node.
     if (!replay || replay->dead == event.node) continue;
     const std::pair<int, int> key(replay->dead, replay->volume);
+    // A user's image may have the dirty journal of a node with the same number in the original cluster.
+    if (has_image && replay->volume == 0 && !ever_mounted.contains(key)) continue;
     if (!replay->begins) {
       ended_replays[key] = std::max(ended_replays[key], begun_replays[key]);
       continue;

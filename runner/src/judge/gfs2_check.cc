@@ -9,6 +9,7 @@
 #include <fstream>
 
 #include "base/error.h"
+#include "base/pattern.h"
 #include "base/process.h"
 #include "base/strings.h"
 
@@ -133,7 +134,8 @@ bool is_gfs2_volume(const fs::path& image) {
 
 VolumeCheckResult parse_fsck_gfs2_output(const std::string& fsck_output, bool crashed,
                                          uint64_t unlinked_blocks) {
-  constexpr size_t kMaxLines = 10;
+  // Further kinds of damage are listed too, so that many lines of one kind do not hide them.
+  constexpr size_t kMaxLines = 10, kMaxKinds = 100;
   VolumeCheckResult out;
   const UnreachableBlocks unreachable = unreachable_blocks_in(fsck_output);
   const std::vector<uint64_t>& unlinked = unreachable.unlinked_inodes;
@@ -144,7 +146,9 @@ VolumeCheckResult parse_fsck_gfs2_output(const std::string& fsck_output, bool cr
   if (!leaks_tolerated && !unlinked.empty())
     out.damage = fmt::format("{} blocks are leaked beside the {} that unlinked inodes own\n",
                              unreachable.count - unlinked_blocks, unlinked_blocks);
-  size_t found = 0;
+  size_t found = 0, omitted = 0;
+  std::set<std::string> kinds;
+  static const Pattern number("0x[0-9a-f]+|[0-9]+");
   std::vector<uint64_t> unwritten;
   bool wrong_statfs = false;
   for (const std::string& raw : split_lines(fsck_output)) {
@@ -159,10 +163,13 @@ VolumeCheckResult parse_fsck_gfs2_output(const std::string& fsck_output, bool cr
       out.dirty_journals.insert(journal);
     else if (is_about_statfs(line))
       wrong_statfs = true;
-    else if (++found <= kMaxLines)
+    else if (const bool is_new_kind = kinds.insert(number.replace_all(line, "")).second;
+             ++found <= kMaxLines || (is_new_kind && kinds.size() <= kMaxKinds))
       out.damage += line + "\n";
+    else
+      ++omitted;
   }
-  if (found > kMaxLines) out.damage += fmt::format("and {} more\n", found - kMaxLines);
+  if (omitted > 0) out.damage += fmt::format("and {} more\n", omitted);
   if (!unwritten.empty())
     out.crash_inconsistencies =
         fmt::format("block {} is marked as an inode and holds none", fmt::join(unwritten, ", "));
@@ -172,7 +179,7 @@ VolumeCheckResult parse_fsck_gfs2_output(const std::string& fsck_output, bool cr
 }
 
 VolumeCheckResult check_gfs2_volume(const fs::path& image) {
-  const ProgramResult output = fsck_gfs2("-n", image, Deadline::in_host_time(120s));
+  const ProgramResult output = fsck_gfs2("-n", image, fsck_deadline(image));
   const uint64_t unlinked_blocks = blocks_owned_by(image, unreachable_blocks_in(output.out).unlinked_inodes);
   VolumeCheckResult out = parse_fsck_gfs2_output(output.out, false, unlinked_blocks);
   // Changes that are still in a journal look like damage to fsck.

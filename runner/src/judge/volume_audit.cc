@@ -6,16 +6,17 @@
 #include "cluster/volume_disks.h"
 #include "judge/audit.h"
 #include "judge/audits.h"
+#include "judge/image_baseline.h"
 #include "judge/sbd_record.h"
-#include "stack/dlm_line.h"
 #include "stack/file_systems.h"
+#include "stack/mkfs_command.h"
 
 namespace o2lab {
 
 namespace {
 
 bool had_gfs2_journal_replay(AuditContext& context, int volume) {
-  const std::string of_volume = fmt::format(":{}.", gfs2_volume_name(volume));
+  const std::string of_volume = fmt::format(":{}.", gfs2_name_of(context.topology, volume));
   return !context
               .timeline([&](const Event& event) {
                 if (!event.is(event_type::kConsoleLine)) return false;
@@ -23,6 +24,39 @@ bool had_gfs2_journal_replay(AuditContext& context, int volume) {
                 return contains(text, of_volume) && contains(text, ": Journal replayed in ");
               })
               .empty();
+}
+
+bool was_any_volume_mounted(AuditContext& context) {
+  return !context
+              .timeline([](const Event& event) {
+                if (!event.is(event_type::kConsoleLine)) return false;
+                const std::string text = event.fields.value("text", "");
+                return contains(text, "ocfs2: Mounting device") || contains(text, "first mount done");
+              })
+              .empty();
+}
+
+/// Records the damage as a finding, unless the user's image had it before the case.
+void report_damage(AuditContext& context, AuditResult& result, int volume, const std::string& damage) {
+  if (damage.empty()) return;
+  const std::string original = matching_damage_of_image(context, volume, damage);
+  if (original.empty()) return result.findings.push_back(damage);
+  result.outcome = AuditResult::Outcome::skip;
+  result.looked_at += fmt::format("; volume {} is not judged: its image is damaged", volume);
+  result.missing_evidence =
+      "the image was damaged before the case, which hides new damage of the same kinds: " +
+      first_line(original);
+}
+
+/// Runs `check`, which throws ErrorKind::check for a damaged volume.
+void report_damage_thrown_by(AuditContext& context, AuditResult& result, int volume,
+                             const std::function<void()>& check) {
+  try {
+    check();
+  } catch (const Error& error) {
+    if (error.kind() != ErrorKind::check) throw;
+    report_damage(context, result, volume, error.what());
+  }
 }
 
 void fsck_after_crash(AuditContext& context, AuditResult& result, Deadline until) {
@@ -34,7 +68,7 @@ void fsck_after_crash(AuditContext& context, AuditResult& result, Deadline until
     if (is_sbd_disk(image.path()))
       result.looked_at += fmt::format("; volume {} is a disk of sbd", volume);
     else
-      audit_crashed_volume(image.disk(), until);
+      report_damage_thrown_by(context, result, volume, [&] { audit_crashed_volume(image.disk(), until); });
   }
 }
 
@@ -45,24 +79,31 @@ void audit_fsck(AuditContext& context, AuditResult& result) {
   result.looked_at = fmt::format("{} volumes", context.topology.volumes);
   for (int volume = 0; volume < context.topology.volumes; ++volume) {
     const VolumeImage image = volume_image(*context.cluster, volume);
-    const VolumeCheckResult faults = check_volume(image.path());
+    VolumeCheckResult faults;
+    report_damage_thrown_by(context, result, volume, [&] { faults = check_volume(image.path()); });
     context.fsck_results.push_back(faults);
-    if (!faults.damage.empty()) result.findings.push_back(faults.damage);
+    report_damage(context, result, volume, faults.damage);
     if (!faults.crash_inconsistencies.empty()) {
       const std::string found = fmt::format("volume {}: {}", volume, faults.crash_inconsistencies);
       if (had_gfs2_journal_replay(context, volume))
         result.looked_at += fmt::format("; {}, after a death", found);
+      else if (check_original_image(context, volume).crash_inconsistencies == faults.crash_inconsistencies)
+        result.looked_at += fmt::format("; {}, as in its image", found);
       else
         result.findings.push_back(found);
     }
     if (faults.dirty_journals.empty()) continue;
+    if (!was_any_volume_mounted(context) &&
+        check_original_image(context, volume).dirty_journals == faults.dirty_journals)
+      continue;
     if (context.volumes_expected_clean.count(volume) > 0)
       result.findings.push_back(fmt::format(
           "volume {}: the journals of slots {} need a replay, although its nodes have unmounted it", volume,
           fmt::join(faults.dirty_journals, " ")));
     else if (file_system_of(context.topology).fsck_needs_replay)
       // fsck.gfs2 -n cannot distinguish damage from changes that are still in a journal.
-      audit_crashed_volume(image.disk(), Deadline::in_host_time(120s));
+      report_damage_thrown_by(context, result, volume,
+                              [&] { audit_crashed_volume(image.disk(), fsck_deadline(image.path())); });
   }
 }
 
@@ -78,6 +119,10 @@ void audit_deleted_files(AuditContext& context, AuditResult& result) {
                (context.any_node_died || had_gfs2_journal_replay(context, volume))) {
       notes += fmt::format("; {}: GFS2 frees the deleted files of a lost node only when it needs the space",
                            faults.orphans);
+    } else if (!faults.orphans.empty() &&
+               has_only_original_orphans(faults.orphans, check_original_image(context, volume).orphans)) {
+      result.missing_evidence = "the image had its deleted files before the case";
+      notes += fmt::format("; volume {} has only the deleted files of its image", volume);
     } else {
       ++judged;
       if (!faults.orphans.empty())

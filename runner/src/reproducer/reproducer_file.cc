@@ -5,8 +5,10 @@
 #include <set>
 
 #include "base/error.h"
+#include "base/pattern.h"
 #include "base/strings.h"
 #include "base/user_text.h"
+#include "stack/o2cb_import.h"
 
 namespace o2lab {
 
@@ -93,8 +95,29 @@ std::string comments_as_script(const fs::path& file, std::string_view text) {
   return out;
 }
 
+/// Returns the image and the topology files that a script's header names, relative to its directory.
+static std::vector<fs::path> files_in_header_of(const fs::path& script, std::string_view text) {
+  static const Pattern setting(
+      R"((?:#|//)\s*(DiskImage|[Tt]opology|TOPOLOGY)\s*:\s*(\S.*?)(\s+#.*|\s+\(.*\))?\s*)");
+  const fs::path dir = fs::absolute(script).lexically_normal().parent_path();
+  std::vector<fs::path> files;
+  for (const std::string& line : split_lines(text)) {
+    const auto match = setting.match_whole(line.substr(0, 500));
+    if (!match || !is_topology_path(match->groups[2], dir)) continue;
+    for (const fs::path& file : topology_files_in(match->groups[2], dir))
+      files.push_back(file.lexically_normal().lexically_relative(dir));
+  }
+  return files;
+}
+
 std::vector<ScriptFile> files_used_by_case_file(const fs::path& file, std::string_view text) {
-  if (!is_reproducer(file)) return files_used_by_script(file, text);
+  if (!is_reproducer(file)) return files_used_by_script(file, text, files_in_header_of(file, text));
+  std::vector<ScriptFile> out = files_used_by_script(file, "", files_in_header_of(file, text));
+  for (ScriptFile& header : headers_of_reproducer(file, text)) out.push_back(std::move(header));
+  return out;
+}
+
+std::vector<ScriptFile> headers_of_reproducer(const fs::path& file, std::string_view text) {
   const fs::path dir = fs::absolute(file).parent_path();
   std::set<fs::path> headers;
   collect_local_headers(dir, "", text, headers);

@@ -43,5 +43,7 @@ std::string comments_as_script(const fs::path& file, std::string_view text);
 /// Returns the files that must be copied together with a script or a reproducer. For a C program, these are
 /// the existing headers that it includes with quotes, directly or indirectly.
 std::vector<ScriptFile> files_used_by_case_file(const fs::path& file, std::string_view text);
+/// Returns those of these files that the compiler reads.
+std::vector<ScriptFile> headers_of_reproducer(const fs::path& file, std::string_view text);
 
 }  // namespace o2lab

@@ -70,7 +70,7 @@ std::string cause_of_compile_failure(const std::string& output) {
 fs::path compile_c_reproducer(const fs::path& file, const std::string& text) {
   const fs::path dir = fs::absolute(file).parent_path();
   std::string inputs = kUnbufferedOutputSource + text;
-  for (const ScriptFile& header : files_used_by_case_file(file, text))
+  for (const ScriptFile& header : headers_of_reproducer(file, text))
     inputs += '\0' + read_file_or_empty(dir / header.name);
   fs::path program = cache_dir() / "reproducers" / sha256_of(inputs).substr(0, 16);
   if (fs::exists(program)) return program;

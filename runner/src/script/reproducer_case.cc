@@ -157,7 +157,9 @@ CaseSpec load_reproducer(const fs::path& file) {
   if (!has("Guards")) spec.guards = file.filename().native() + " causes no kernel report";
   if (!has("Nodes")) spec.nodes = 1;
   const bool describes_cluster =
-      std::ranges::any_of(std::array{"Ready", "Fs", "Stack", "Format", "Mode", "Mount", "Storage"}, has);
+      std::ranges::any_of(std::array{"Ready", "Fs", "Stack", "Format", "Mode", "Mount", "Storage",
+                                     "DiskImage", "DiskSize", "Heartbeat", "Service"},
+                          has);
   if (mounts_damaged_images(file, text) && !describes_cluster) spec.ready = Ready::booted;
   // syzkaller's programs keep several images in memory at once.
   if (is_generated_by_syzkaller(file, text) && spec.requirements.memory == 0)

@@ -22,6 +22,7 @@
 #include "script/script_run.h"
 #include "stack/file_systems.h"
 #include "stack/stack.h"
+#include "stack/volume_fit.h"
 #include "storage/storage.h"
 
 namespace o2lab {
@@ -45,6 +46,20 @@ void inherit_from_own_topology(CaseSpec& spec) {
   inherit("Volumes", std::to_string(own.volumes));
   inherit("Stack", own.stack);
   inherit("Fs", own.file_system);
+}
+
+/// Takes from an image, or from pasted mkfs and mount lines, what the script's other settings leave open.
+void inherit_from_described_volume(CaseSpec& spec) {
+  const auto inherit = [&](const char* name, const std::string& text) {
+    if (last_value_of(spec.settings, name) == nullptr) apply_setting({name, text, spec.file}, spec);
+  };
+  for (const VolumeIdentity& volume : described_volumes(spec.requirements, spec.format, spec.ready)) {
+    if (volume.file_system == "gfs2") inherit("Fs", "gfs2");
+    if (volume.stack == "pcmk") inherit("Stack", "dlm");
+    if (const uint64_t slots = volume.max_mounts();
+        !is_reproducer(spec.file) && slots > 0 && slots < static_cast<uint64_t>(spec.nodes))
+      inherit("Nodes", std::to_string(slots));
+  }
 }
 
 /// Returns the stack of a script. A script that names only a file system gets the first stack that can mount
@@ -115,6 +130,7 @@ CaseSpec script_spec(const fs::path& script, std::string_view text) {
   for (const SettingValue& value : read_header(script, parse_script(text)).settings)
     apply_setting(value, spec);
   inherit_from_own_topology(spec);
+  inherit_from_described_volume(spec);
   apply_storage_defaults(spec);
   if (!spec.stack.empty() || spec.file_system != kDefaultFileSystem) {
     try {

@@ -35,7 +35,12 @@ TEST(ScriptRequirements, HeaderFillsTheTopology) {
 }
 
 TEST(ScriptRequirements, TextForBundlesIsReadBack) {
-  const Requirements required = script_spec("a.sh", kEveryRequirement).requirements;
+  const Requirements required =
+      script_spec(
+          "a.sh",
+          std::string("# DiskSize: 2T\n# DiskImage: my dump\n# Heartbeat: global\n# Service: o2cb\n") +
+              kEveryRequirement)
+          .requirements;
   EXPECT_EQ(requirements_as_text(required).size(), requirement_keys().size());
   EXPECT_EQ(requirements_from_text(requirements_as_text(required), "bundle"), required);
   EXPECT_THAT(input_error_of([] {
@@ -78,7 +83,7 @@ TEST(ScriptRequirements, DoubtfulLinesAreCommentsWithAWarning) {
         "# Cmdline: ./repro -t 5\n", "# Mount: fails on the second node\n", "# Mount: a;reboot\n",
         "# Package: ocfs2-tools\n", "# modules: nfsd\n", "true\n# Cpus: 2\n", "#   Memory: 16 GB\n",
         "#   Config: CONFIG_KASAN=y\n", "# Modules: are loaded by init\n",
-        "# Cmdline: mkfs.ocfs2 -b 4096 /dev/sda\n", "# Mount: mount -t ocfs2 /dev/sda /mnt\n"}) {
+        "# Cmdline: mkfs.ocfs2 -b 4096 /dev/sda\n", "# Mount: mount fails on /mnt\n"}) {
     const ScriptHeader header = read_header("a.sh", parse_script(text));
     EXPECT_TRUE(header.settings.empty()) << text;
     EXPECT_EQ(header.warnings.size(), 1U) << text;

@@ -64,6 +64,9 @@ nlohmann::json checkpoint_inputs(const ClusterPlan& plan, Ready ready, const std
   const std::string kernel = plan.kernel->info.value("hash", "");
   const std::string image = plan.image->info.value("hash", "");
   if (kernel.empty() || image.empty()) return nullptr;
+  // A checkpoint would leave a copy of the user's volume in the cache, and its first mount is part of the
+  // test.
+  if (!plan.topology.requirements.disk_image.empty()) return nullptr;
   nlohmann::json steps = nlohmann::json::array();
   for (const StackStep& step : steps_until(plan, ready)) steps.push_back(step.scripts);
   nlohmann::json out = {{"format", kCheckpointFormatVersion},

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The stack "controld": the stack "dlm" managed by Pacemaker, as distributions document it. A clone of
 // ocf:pacemaker:controld starts dlm_controld, which delegates fencing to Pacemaker. A clone of
-// ocf:heartbeat:Filesystem mounts each volume.
+// ocf:heartbeat:Filesystem mounts each volume. On the storage "lvm", clones of lvmlockd and LVM-activate are
+// between them.
+#include "cluster/volume_disks.h"
 #include "stack/dlm_stack.h"
 #include "stack/o2cb_script.h"
 #include "stack/pacemaker.h"
+#include "storage/lvm.h"
 
 namespace o2lab {
 
@@ -22,22 +25,16 @@ stack_config::Clone interleaved_clone(const std::string& id, const std::string& 
           {"start", 0s, kLimit}, {"stop", 0s, kLimit}, {"monitor", 0s, kLimit}, {"monitor", 60s, kLimit}}};
 }
 
-/// Returns a script that adds the volumes and their constraints in one CIB update. Otherwise Pacemaker could
-/// start a volume before its constraints exist.
-std::string add_volume_resources_script(const ClusterPlan& plan) {
+/// Returns a script that adds clones which depend on the clone `base`, with their constraints, in one CIB
+/// update. Otherwise Pacemaker could start a clone before its constraints exist.
+std::string add_clones_script(const std::vector<stack_config::Clone>& clones, const std::string& base) {
   std::string resources, constraints;
-  for (int volume = 0; volume < plan.volumes; ++volume) {
-    const std::string id = fmt::format("volume{}", volume);
-    stack_config::Clone clone = interleaved_clone(id, "heartbeat", "Filesystem");
-    clone.parameters = {{"device", o2cb_script::device(volume)},
-                        {"directory", o2cb_script::mount_point(volume)},
-                        {"fstype", plan.topology.file_system},
-                        {"options", plan.topology.requirements.mount_options("acl")}};
+  for (const stack_config::Clone& clone : clones) {
     resources += xml_of(clone);
     constraints += fmt::format(
-        R"(<rsc_order id="{0}-after-dlm" first="dlm-clone" then="{0}-clone"/>
-<rsc_colocation id="{0}-with-dlm" rsc="{0}-clone" with-rsc="dlm-clone" score="INFINITY"/>)",
-        id);
+        R"(<rsc_order id="{0}-after-{1}" first="{1}-clone" then="{0}-clone"/>
+<rsc_colocation id="{0}-with-{1}" rsc="{0}-clone" with-rsc="{1}-clone" score="INFINITY"/>)",
+        clone.id, base);
   }
   return stack_config::write_file_command(
              "/run/volumes.xml",
@@ -47,8 +44,49 @@ std::string add_volume_resources_script(const ClusterPlan& plan) {
          "cibadmin --modify --allow-create --scope configuration --xml-file /run/volumes.xml";
 }
 
+bool has_managed_lvm(const ClusterPlan& plan) {
+  return !storage_of(plan.topology).managed_stack.empty();
+}
+
+std::string add_volume_resources_script(const ClusterPlan& plan) {
+  std::vector<stack_config::Clone> clones;
+  for (int volume = 0; volume < plan.volumes; ++volume) {
+    clones.push_back(interleaved_clone(fmt::format("volume{}", volume), "heartbeat", "Filesystem"));
+    clones.back().parameters = {{"device", o2cb_script::device(volume)},
+                                {"directory", o2cb_script::mount_point(volume)},
+                                {"fstype", plan.topology.file_system},
+                                {"options", plan.topology.requirements.mount_options(
+                                                plan.topology.file_system == "gfs2" ? "acl" : "defaults")}};
+  }
+  return add_clones_script(clones, has_managed_lvm(plan) ? "vg" : "dlm");
+}
+
 void wait_resource_started(const StackParts& parts, const std::string& resource) {
   Pacemaker::running_on(parts.cluster, parts.hub).wait_started_everywhere(resource);
+}
+
+void add_managed_lvm_steps(const ClusterPlan& plan, std::vector<StackStep>& steps) {
+  steps.insert(steps.begin(), {.name = "configure LVM",
+                               .scripts = on_nodes(1, plan.nodes, prepare_managed_lvm_script(plan.volumes)),
+                               .after_every_boot = true});
+  steps.push_back(
+      {.name = "the clone of lvmlockd",
+       .scripts =
+           on_nodes(1, 1, add_clones_script({interleaved_clone("lvmlockd", "heartbeat", "lvmlockd")}, "dlm")),
+       .limit = Corosync::kCommandTimeout,
+       .settle = [](const StackParts& parts, const std::vector<Node*>&) {
+         wait_resource_started(parts, "lvmlockd");
+       }});
+  stack_config::Clone group = interleaved_clone("vg", "heartbeat", "LVM-activate");
+  group.parameters = {{"vgname", "lab"}, {"vg_access_mode", "lvmlockd"}, {"activation_mode", "shared"}};
+  steps.push_back({.name = "the clone of LVM-activate",
+                   .scripts = on_nodes(1, 1,
+                                       create_logical_volumes_script(plan.volumes, plan.topology.disk_size) +
+                                           add_clones_script({group}, "lvmlockd")),
+                   .limit = Corosync::kCommandTimeout,
+                   .settle = [](const StackParts& parts, const std::vector<Node*>&) {
+                     wait_resource_started(parts, "vg");
+                   }});
 }
 
 /// The dlm_stonith of Debian 13 loads the fencing library of Pacemaker 2 by name, and no node is recovered if
@@ -89,6 +127,7 @@ std::vector<StackStep> controld_steps(const ClusterPlan& plan) {
        .settle = [](const StackParts& parts, const std::vector<Node*>&) {
          wait_resource_started(parts, "dlm");
        }}};
+  if (has_managed_lvm(plan)) add_managed_lvm_steps(plan, steps);
   for (const StackStep& step : dlm_stack_steps)
     if (step.leads_to == Ready::configured && !step.after_every_boot) steps.push_back(step);
   steps.push_back({.name = "the clones of Filesystem",

@@ -12,6 +12,7 @@
 #include "kernel/kernel_builder.h"
 #include "stack/corosync.h"
 #include "stack/dlm_line.h"
+#include "stack/mkfs_command.h"
 #include "stack/o2cb_script.h"
 
 namespace o2lab {
@@ -91,12 +92,14 @@ class DlmStack : public ClusterStack {
   }
 
   std::string mount_script(int volume) const override {
-    const std::string& prepare = storage_of(topology()).before_mount;
+    const StorageRow& storage = storage_of(topology());
+    const std::string prepare = storage.managed_stack == topology().stack ? "" : storage.before_mount;
     return (prepare.empty() ? "" : "{ " + prepare + "; } && ") + dlm_mount_script(topology(), volume);
   }
 
   NodeSet members(Node& node, int volume) override {
-    const std::string name = is_gfs2(topology()) ? gfs2_volume_name(volume) : parts_.o2cb.uuid(volume);
+    const std::string name =
+        is_gfs2(topology()) ? gfs2_name_of(topology(), volume) : parts_.o2cb.uuid(volume);
     return parse_nodes(node.sh(
         fmt::format("cd /sys/kernel/config/dlm/cluster/spaces/{}/nodes 2>/dev/null && echo *; :", name)));
   }
@@ -174,14 +177,6 @@ void wait_dlm_controld(const StackParts& parts, const std::vector<Node*>& nodes)
       1s, WaitHub::Ask::polled);
 }
 
-std::string dlm_mkfs_script(const Topology& topology, int volume) {
-  if (!is_gfs2(topology)) return o2cb_script::mkfs(topology, volume);
-  // Small journals keep formatting and replay short. The user's options come last, so they override the
-  // defaults.
-  return fmt::format("mkfs.gfs2 -q -O -K -p lock_dlm -t {}:{} -j {} -J 8 {} {} </dev/null", topology.cluster,
-                     gfs2_volume_name(volume), topology.slots, topology.format, o2cb_script::device(volume));
-}
-
 std::vector<StackStep> dlm_steps(const ClusterPlan& plan) {
   const Topology& topology = plan.topology;
   // The DLM tools look for their devices in /dev/misc, and sleep for a second if a device is missing. This
@@ -206,24 +201,10 @@ std::vector<StackStep> dlm_steps(const ClusterPlan& plan) {
        .after_every_boot = true,
        .limit = Corosync::kCommandTimeout,
        .settle = wait_dlm_controld}};
-  for (int volume = 0; volume < plan.volumes; ++volume)
-    steps.push_back({.name = "format",
-                     .scripts = on_nodes(1, 1, dlm_mkfs_script(topology, volume)),
-                     .limit = Corosync::kCommandTimeout,
-                     .refusal = o2cb_script::mkfs_failure_message(topology)});
+  for (StackStep& step : format_steps(plan)) steps.push_back(std::move(step));
   for (StackStep& step : mount_steps(plan, [&](int volume) { return dlm_mount_script(topology, volume); }))
     steps.push_back(std::move(step));
   return steps;
-}
-
-/// Returns the first user option for mkfs that would assign the volume to another stack or cluster, or an
-/// empty string.
-std::string conflicting_mkfs_option(const Topology& topology) {
-  for (const std::string& word : split_words(topology.format))
-    if (is_gfs2(topology) ? word.starts_with("-p") || word.starts_with("-t")
-                          : word.starts_with("--cluster-") || word.starts_with("--global-heartbeat"))
-      return word;
-  return "";
 }
 
 std::string dlm_requirements_error(const ClusterPlan& plan) {
@@ -250,10 +231,6 @@ std::string dlm_requirements_error(const ClusterPlan& plan) {
           "the kernel {} has no CONFIG_{}, which {} needs on the stack dlm: enable that option, or use --kernel patched",
           kernel.flavour, option, topology.file_system);
   }
-  if (const std::string option = conflicting_mkfs_option(topology); !option.empty())
-    return fmt::format(
-        "format \"{}\": with {} the volume would not belong to the cluster {} on the stack dlm: remove that option",
-        topology.format, option, topology.cluster);
   return "";
 }
 

@@ -41,9 +41,6 @@ class DlmPlan : public testing::Test {
 
 TEST_F(DlmPlan, ReportsMissingRequirementsBeforeBoot) {
   EXPECT_EQ(stack_requirements_error(plan_), "");
-  plan_.topology.format = "-b 1024 --cluster-name=other";
-  EXPECT_THAT(stack_requirements_error(plan_),
-              HasSubstr("with --cluster-name=other the volume would not belong"));
   plan_.topology.file_system = "gfs2";
   EXPECT_THAT(stack_requirements_error(plan_), HasSubstr("the kernel lab has no CONFIG_GFS2_FS_LOCKING_DLM"));
   kernel_.info["deferred"] = {"fs/gfs2"};

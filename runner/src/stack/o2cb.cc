@@ -9,6 +9,7 @@
 #include <sstream>
 
 #include "base/strings.h"
+#include "stack/o2cb_files.h"
 #include "stack/o2cb_script.h"
 
 namespace o2lab {
@@ -86,6 +87,13 @@ void O2cb::start_heartbeat(Node& node) {
 }
 
 void O2cb::start_heartbeat(Node& node, int volume) {
+  if (has_global_heartbeat(cluster_.topology())) {
+    std::vector<std::string> regions;
+    for (int each = 0; each < cluster_.plan().volumes; ++each) regions.push_back(uuid(each));
+    node.sh(global_heartbeat_script(cluster_.topology(), cluster_.size(), regions),
+            global_heartbeat_timeout(cluster_.topology(), cluster_.plan().volumes));
+    return;
+  }
   if (user_mode())
     node.sh(o2cb_script::make_region(cluster_.topology(), uuid(volume), cluster_.size(), node.number()));
   else

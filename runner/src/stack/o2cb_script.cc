@@ -3,6 +3,8 @@
 
 #include <fmt/format.h>
 
+#include "stack/mkfs_command.h"
+#include "stack/o2cb_files.h"
 #include "stack/stack.h"
 
 namespace o2lab::o2cb_script {
@@ -85,6 +87,7 @@ std::string configure(const Topology& topology, int nodes, int self, bool trace)
   script += fmt::format("mkdir {}\n", cluster);
   script += set_attribute_command(cluster + "/heartbeat/dead_threshold",
                                   fmt::format("{}", topology.dead_threshold));
+  if (has_global_heartbeat(topology)) script += set_attribute_command(cluster + "/heartbeat/mode", "global");
   // The kernel checks keepalive < idle at every write. Setting a very short keepalive first allows any idle
   // timeout.
   script += set_attribute_command(cluster + "/keepalive_delay_ms", "50");
@@ -151,12 +154,7 @@ std::string mkfs_failure_message(const Topology& topology) {
 }
 
 std::string mkfs(const Topology& topology, int volume) {
-  // A small journal keeps formatting and replay short. The features are the defaults of the tools. The user's
-  // options come last, so they override these.
-  return fmt::format(
-      "mkfs.ocfs2 -q -F -b 4096 -C 4096 -J size=8M -N {} -L volume{} --cluster-stack={} --cluster-name={} {} {} </dev/null",
-      topology.slots, volume, stack_of(topology).o2cb ? "o2cb" : "pcmk", topology.cluster, topology.format,
-      device(volume));
+  return ocfs2_mkfs_command(topology, volume) + " </dev/null";
 }
 
 }  // namespace o2lab::o2cb_script

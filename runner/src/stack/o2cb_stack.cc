@@ -3,6 +3,8 @@
 // heartbeat, or in user mode from links in configfs.
 #include <cstdio>
 
+#include "stack/mkfs_command.h"
+#include "stack/o2cb_files.h"
 #include "stack/o2cb_script.h"
 #include "stack/stack.h"
 
@@ -51,20 +53,39 @@ void cache_uuids(const StackParts& parts, const std::vector<Node*>&) {
   for (int volume = 0; volume < parts.cluster.plan().volumes; ++volume) parts.o2cb.uuid(volume);
 }
 
+/// Global heartbeat runs on all volumes, whether or not they are mounted. No mount starts it.
+StackStep global_heartbeat_step(const ClusterPlan& plan) {
+  std::vector<std::string> regions;
+  for (int volume = 0; volume < plan.volumes; ++volume) regions.push_back(fmt::format("$UUID{}", volume));
+  return {.name = "start global heartbeat",
+          .scripts = on_nodes(1, plan.nodes, global_heartbeat_script(plan.topology, plan.nodes, regions)),
+          .after_every_boot = true,
+          .limit = global_heartbeat_timeout(plan.topology, plan.volumes)};
+}
+
 std::vector<StackStep> o2cb_steps(const ClusterPlan& plan) {
   const Topology& topology = plan.topology;
   const bool user = topology.heartbeat_mode == HeartbeatMode::user;
   StackStep configure{.name = "configure o2cb", .after_every_boot = true};
   for (int node = 1; node <= plan.nodes; ++node)
     configure.scripts[node] = o2cb_script::configure(topology, plan.nodes, node, plan.record);
-  std::vector<StackStep> steps{configure};
-  for (int volume = 0; volume < plan.volumes; ++volume)
-    steps.push_back({.name = "format",
-                     .scripts = on_nodes(1, 1, o2cb_script::mkfs(topology, volume)),
-                     .refusal = o2cb_script::mkfs_failure_message(topology)});
+  std::vector<StackStep> steps;
+  if (topology.requirements.o2cb_service)
+    steps.push_back(
+        {.name = "configure the o2cb service",
+         .leads_to = Ready::booted,
+         .scripts = on_nodes(1, plan.nodes, o2cb_service_script(topology, plan.nodes, plan.record)),
+         .after_every_boot = true});
+  steps.push_back(std::move(configure));
+  for (StackStep& step : format_steps(plan)) steps.push_back(std::move(step));
   steps.back().settle = cache_uuids;
 
-  for (int volume = 0; volume < plan.volumes; ++volume) {
+  if (has_global_heartbeat(topology)) {
+    steps.push_back(global_heartbeat_step(plan));
+    steps.push_back({.name = "start heartbeat", .leads_to = Ready::heartbeat});
+  }
+  const int own_regions = has_global_heartbeat(topology) || topology.local_volumes ? 0 : plan.volumes;
+  for (int volume = 0; volume < own_regions; ++volume) {
     StackStep start{.name = "start heartbeat", .leads_to = Ready::heartbeat};
     for (int node = 1; node <= plan.nodes; ++node)
       start.scripts[node] =
@@ -72,15 +93,16 @@ std::vector<StackStep> o2cb_steps(const ClusterPlan& plan) {
                : o2cb_script::start_heartbeat(volume);
     steps.push_back(std::move(start));
   }
-  steps.back().settle = [](const StackParts& parts, const std::vector<Node*>& nodes) {
-    parts.o2cb.wait_heartbeat_everywhere(nodes);
-  };
+  if (!topology.local_volumes)
+    steps.back().settle = [](const StackParts& parts, const std::vector<Node*>& nodes) {
+      parts.o2cb.wait_heartbeat_everywhere(nodes);
+    };
 
   const auto mount = [&](int volume) { return o2cb_script::mount_with_options(plan.topology, volume); };
   for (StackStep& step : mount_steps(plan, mount)) steps.push_back(std::move(step));
   // Drop the heartbeat reference of the step "start heartbeat". The mount holds its own, so umount then stops
   // the heartbeat, as it does in production.
-  for (int volume = 0; volume < plan.volumes && !user; ++volume)
+  for (int volume = 0; volume < own_regions && !user; ++volume)
     steps.push_back({.name = "mount everywhere",
                      .leads_to = Ready::mounted,
                      .scripts = on_nodes(1, plan.nodes, o2cb_script::stop_heartbeat(volume))});

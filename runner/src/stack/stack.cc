@@ -79,7 +79,7 @@ std::string stack_requirements_error(const ClusterPlan& plan) {
 /// Inserts the steps of the storage set-up after the steps that start the daemons of the stack.
 static void insert_storage_steps(const ClusterPlan& plan, std::vector<StackStep>& steps) {
   const StorageRow& storage = storage_of(plan.topology);
-  if (storage.steps == nullptr) return;
+  if (storage.steps == nullptr || storage.managed_stack == plan.topology.stack) return;
   auto at = std::ranges::find(steps, false, &StackStep::after_every_boot);
   for (const StorageStep& step : storage.steps(plan.volumes, plan.topology.disk_size))
     at = 1 +

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The storage set-up "lvm": the disks form the shared volume group "lab", which lvmlockd locks through the
 // DLM. Volume N is the logical volume lab/volumeN on disk N.
+#include "storage/lvm.h"
+
 #include <fmt/format.h>
 
 #include "storage/storage.h"
@@ -46,7 +48,28 @@ ln -sf ../dm-{2} /dev/mapper/lab-volume{0}
   return script;
 }
 
-std::string create_volumes_script(int volumes, uint64_t volume_bytes) {
+std::string configure_lvm_script() {
+  return fmt::format("set -e\nmkdir -p /etc/lvm /run/lvm\ncat >/etc/lvm/lvmlocal.conf <<'END'\n{}END\n",
+                     kLvmLocalConf);
+}
+
+std::vector<StorageStep> lvm_steps(int volumes, uint64_t volume_bytes) {
+  return {
+      {.name = "start lvmlockd",
+       .script = fmt::format("{}cat >{} <<'END'\n{}END\nlvmlockd --gl-type dlm\n", configure_lvm_script(),
+                             kActivateScript, activate_volumes_script(volumes))},
+      {.name = "create the volume group",
+       .script = create_logical_volumes_script(volumes, volume_bytes),
+       .writes_disks = true},
+      // Without quorum, joining a lockspace would block until more nodes have booted. Such a node activates
+      // the volumes when it mounts one.
+      {.name = "activate the logical volumes",
+       .script = fmt::format("if dlm_tool status | grep -q ' quorate 1 '; then sh {}; fi", kActivateScript)}};
+}
+
+}  // namespace
+
+std::string create_logical_volumes_script(int volumes, uint64_t volume_bytes) {
   std::string disks, create;
   for (int volume = 0; volume < volumes; ++volume) {
     disks += fmt::format(" /dev/lun{}", volume);
@@ -59,22 +82,14 @@ std::string create_volumes_script(int volumes, uint64_t volume_bytes) {
                      kFirstExtentByte >> 10, disks, create);
 }
 
-std::vector<StorageStep> lvm_steps(int volumes, uint64_t volume_bytes) {
-  return {
-      {.name = "start lvmlockd",
-       .script = fmt::format(
-           "set -e\nmkdir -p /etc/lvm /run/lvm\ncat >/etc/lvm/lvmlocal.conf <<'END'\n{}END\ncat >{} <<'END'\n{}END\nlvmlockd --gl-type dlm\n",
-           kLvmLocalConf, kActivateScript, activate_volumes_script(volumes))},
-      {.name = "create the volume group",
-       .script = create_volumes_script(volumes, volume_bytes),
-       .writes_disks = true},
-      // Without quorum, joining a lockspace would block until more nodes have booted. Such a node activates
-      // the volumes when it mounts one.
-      {.name = "activate the logical volumes",
-       .script = fmt::format("if dlm_tool status | grep -q ' quorate 1 '; then sh {}; fi", kActivateScript)}};
+std::string prepare_managed_lvm_script(int volumes) {
+  std::string script =
+      configure_lvm_script() + "major=$(awk '$2 == \"device-mapper\" { print $1 }' /proc/devices)\n";
+  for (int volume = 0; volume < volumes; ++volume)
+    script += link_volume_command(volume, fmt::format("/dev/dm-{}", kFirstMinor + volume),
+                                  fmt::format("$major:{}", kFirstMinor + volume));
+  return script;
 }
-
-}  // namespace
 
 StorageRow lvm_storage() {
   return {.name = "lvm",
@@ -82,6 +97,7 @@ StorageRow lvm_storage() {
           .volume_offset = kFirstExtentByte,
           .spare_volumes = 1,
           .stack = "dlm",
+          .managed_stack = "controld",
           .modules = {"dm_mod"},
           .packages = {"lvm2", "lvm2-lockd"},
           .steps = lvm_steps,

@@ -4,33 +4,12 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <cstdlib>
 
 #include "base/error.h"
 #include "base/strings.h"
+#include "storage/mkfs_options.h"
 
 namespace o2lab {
-
-namespace {
-
-/// Returns the block size in bytes that the last -b or --block-size among the mkfs options sets, or 0.
-uint64_t mkfs_block_bytes(const std::string& options) {
-  const std::vector<std::string> words = split_words(options);
-  std::string value;
-  for (size_t i = 0; i < words.size(); ++i) {
-    if ((words[i] == "-b" || words[i] == "--block-size") && i + 1 < words.size())
-      value = words[i + 1];
-    else if (words[i].starts_with("--block-size="))
-      value = words[i].substr(words[i].find('=') + 1);
-    else if (words[i].starts_with("-b"))
-      value = words[i].substr(2);
-  }
-  char* unit = nullptr;
-  const uint64_t number = std::strtoull(value.c_str(), &unit, 0);
-  return *unit == 'k' || *unit == 'K' ? number << 10 : number;
-}
-
-}  // namespace
 
 std::string StorageRow::serial(int volume, int path) const {
   if (!mapped) return fmt::format("shared{}", volume);
@@ -70,11 +49,11 @@ std::string storage_error(const std::string& name, const std::string& stack,
                           const std::string& mkfs_options) {
   if (std::string error = storage_name_error(name); !error.empty()) return error;
   const StorageRow& row = storage_named(name);
-  if (!row.stack.empty() && row.stack != stack)
-    return fmt::format("the storage {} does not work on the stack {}: use the stack {}", name, stack,
-                       row.stack);
+  if (!row.stack.empty() && row.stack != stack && row.managed_stack != stack)
+    return fmt::format("the storage {} does not work on the stack {}: use the stack {} or {}", name, stack,
+                       row.stack, row.managed_stack);
   // mkfs itself refuses blocks that no disk could hold.
-  const uint64_t block = mkfs_block_bytes(mkfs_options);
+  const uint64_t block = parse_mkfs_options(mkfs_options).number("-b");
   if (block >= StorageRow().sector_bytes && block < row.sector_bytes)
     return fmt::format(
         "blocks of {} bytes are smaller than the sectors of the storage {}: remove -b from the mkfs options, or use another storage",

@@ -13,7 +13,7 @@ namespace o2lab {
 /// The set-up of cases and topologies that name none: the volume is a whole SCSI disk with one path.
 inline constexpr const char* kPlainStorage = "plain";
 /// The largest shared disk that a topology or a case may request.
-inline constexpr uint64_t kMaxDiskBytes = 1ULL << 40;
+inline constexpr uint64_t kMaxDiskBytes = 16ULL << 40;
 
 /// A script that a set-up runs once the cluster stack provides locks, before the volumes are formatted.
 struct StorageStep {
@@ -36,10 +36,11 @@ struct StorageRow {
   uint32_t sector_bytes = 512;  ///< the logical and physical sector size
   /// If true, /dev/sharedN is a device-mapper device, and init links the SCSI devices as /dev/lunN.
   bool mapped = false;
-  uint64_t volume_offset = 0;  ///< the byte of the disk at which the volume starts
-  uint64_t spare_volumes = 0;  ///< the free space after the volume, as a multiple of the volume's size
-  bool can_grow = false;       ///< whether a case can enlarge the disk
-  std::string stack{};         ///< the only cluster stack that can use the set-up; empty: any stack
+  uint64_t volume_offset = 0;   ///< the byte of the disk at which the volume starts
+  uint64_t spare_volumes = 0;   ///< the free space after the volume, as a multiple of the volume's size
+  bool can_grow = false;        ///< whether a case can enlarge the disk
+  std::string stack{};          ///< the cluster stack that the set-up needs; empty: any stack
+  std::string managed_stack{};  ///< an alternative to `stack`, on which Pacemaker does the work of `steps`
   std::set<std::string> modules{}, packages{};  ///< what the nodes need in addition to their image
   StorageBootScripts (*boot_scripts)(int volumes){};
   std::vector<StorageStep> (*steps)(int volumes, uint64_t volume_bytes){};

@@ -19,7 +19,7 @@ TEST(StorageTable, RefusesWhatASetUpCannotDo) {
   EXPECT_EQ(storage_error("raid", "o2cb", ""),
             "\"raid\" is not a storage set-up: use plain, multipath, lvm, 4k, growing");
   EXPECT_EQ(storage_error("lvm", "o2cb", ""),
-            "the storage lvm does not work on the stack o2cb: use the stack dlm");
+            "the storage lvm does not work on the stack o2cb: use the stack dlm or controld");
   EXPECT_EQ(storage_error("lvm", "dlm", "-b 512"), "");
   for (const char* small : {"-b 1024", "-C 65536 -b1k", "--block-size 1K", "-b 4096 --block-size=1024"})
     EXPECT_THAT(storage_error("4k", "o2cb", small), HasSubstr("blocks of 1024 bytes are smaller")) << small;

@@ -22,10 +22,10 @@ std::optional<int> volume_of_scsi_disk(std::string_view device) {
 
 }  // namespace
 
-std::string link_volume_command(int volume, const std::string& device) {
+std::string link_volume_command(int volume, const std::string& device, const std::string& number) {
   return fmt::format(
-      "number=$(stat -L -c %Hr:%Lr {1})\necho \"{2}=$number volume={0}\" >/sys/kernel/tracing/trace_marker\nln -sf {1} /dev/shared{0}\n",
-      volume, device, kVolumeDeviceField);
+      "number={3}\necho \"{2}=$number volume={0}\" >/sys/kernel/tracing/trace_marker\nln -sf {1} /dev/shared{0}\n",
+      volume, device, kVolumeDeviceField, number.empty() ? "$(stat -L -c %Hr:%Lr " + device + ")" : number);
 }
 
 bool VolumeDevices::is_relevant(const Event& event) {

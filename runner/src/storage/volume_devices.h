@@ -13,8 +13,9 @@
 
 namespace o2lab {
 
-/// Returns shell commands that announce `device` as the device of a volume and link /dev/sharedN to it.
-std::string link_volume_command(int volume, const std::string& device);
+/// Returns shell commands that announce `device` as the device of a volume and link /dev/sharedN to it. A
+/// device that does not exist yet needs its `number`, MAJOR:MINOR.
+std::string link_volume_command(int volume, const std::string& device, const std::string& number = "");
 
 /// The devices of the volumes on each node and in each boot.
 class VolumeDevices {

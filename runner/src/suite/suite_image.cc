@@ -20,6 +20,16 @@ bool is_inside_directory(const fs::path& path, const fs::path& dir) {
   return std::mismatch(dir.begin(), dir.end(), path.begin(), path.end()).first == dir.end();
 }
 
+/// Returns the topology as TOML that means the same in another directory.
+std::string topology_text_for_copy(const Topology& topology) {
+  if (!topology.converted_toml.empty()) return topology.converted_toml;
+  toml::table all = toml::parse(read_user_text_file(topology.file));
+  if (auto* image = all.at_path("disk.image").as_string()) *image = topology.requirements.disk_image;
+  std::ostringstream out;
+  out << all;
+  return out.str();
+}
+
 std::string last_error_line(std::string text) {
   while (!text.empty() && text.back() == '\n') text.pop_back();
   return to_truncated_line(text.substr(text.rfind('\n') + 1));
@@ -71,7 +81,7 @@ SuiteImage::SuiteImage(const fs::path& dir, const Topology& topology, const Stop
     : staging_(cache_dir() / "suites"), topology_file_path_(staging_.path() / (topology.name + ".toml")) {
   const fs::path program = find_program("mkfs.erofs");
   if (program.empty()) fail(ErrorKind::environment, "mkfs.erofs is missing: apt-get install erofs-utils");
-  write_file(topology_file_path_, topology_text_with_suite_image(read_user_text_file(topology.file)));
+  write_file(topology_file_path_, topology_text_with_suite_image(topology_text_for_copy(topology)));
   const fs::path image = staging_.path() / "suite.erofs", log = staging_.path() / "mkfs.log";
   Process process = Process::start(
       {.argv = {program.native(), "--quiet", "--all-root", "-x-1", image.native(), dir.native()},

@@ -24,6 +24,7 @@
 #include "report/message_chart.h"
 #include "reproducer/reproducer_file.h"
 #include "reproducer/reproducer_watch.h"
+#include "stack/mkfs_command.h"
 #include "worker/artefacts.h"
 #include "worker/lab_control.h"
 
@@ -288,8 +289,12 @@ void CaseAttempt::record_volume_uuids() {
   if (!live_cluster_.is_up()) return;
   try {
     for (int volume = 0; volume < live_cluster_.cluster().plan().volumes; ++volume)
-      lab_.events().add(0, event_type::kVolumeUuid,
-                        {{"volume", volume}, {"region", live_cluster_.o2cb().uuid(volume)}});
+      lab_.events().add(
+          0, event_type::kVolumeUuid,
+          {{"volume", volume},
+           {"region", live_cluster_.o2cb().uuid(volume)},
+           {"from_image", volume == 0 && !live_cluster_.cluster().topology().requirements.disk_image.empty()},
+           {"gfs2_name", gfs2_name_of(live_cluster_.cluster().topology(), volume)}});
   } catch (const Error& error) {
     lab_.events().add(0, event_type::kVolumeUuidsUnreadable, {{"error", error.what()}});
   }

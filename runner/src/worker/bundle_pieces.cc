@@ -61,7 +61,11 @@ class BundleContents {
         "repro.sh", [] { return repro_script(); }, 0755);
     add_program();
     add_script();
-    file("lab/" + source_.topology.filename().native(), source_.topology);
+    if (const std::string name = "lab/" + source_.topology.filename().native();
+        source_.converted_topology.empty())
+      file(name, source_.topology);
+    else
+      text(name, [toml = source_.converted_topology] { return toml; });
     std::set<const KernelBuild*> kernels{source_.kernel};
     for (const auto& [node, kernel] : source_.kernels) kernels.insert(kernel);
     for (const KernelBuild* one : kernels) kernel(*one);
@@ -144,8 +148,8 @@ class BundleContents {
                  "o2lab: {}: the failure bundle also contains these files, which the script uses: {}\n",
                  source_.result->full_name(), included);
     file("lab/steps.bash", source_.repository / "lab/steps.bash");
-    if (contains(read_file(script_copy), "lab/nfs.bash"))
-      file("lab/nfs.bash", source_.repository / "lab/nfs.bash");
+    for (const char* helper : {"lab/nfs.bash", "lab/iscsi.bash", "lab/drbd.bash"})
+      if (contains(read_file(script_copy), helper)) file(helper, source_.repository / helper);
   }
 
   void kernel(const KernelBuild& build) {

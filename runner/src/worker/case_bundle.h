@@ -27,7 +27,8 @@ struct BundleSource {
   std::vector<const ImageBuild*> images;
   std::map<fs::path, fs::path> layers;  ///< see LayerBuilder::directories()
   fs::path repository;                  ///< checkout with the patches of known and deliberately added bugs
-  fs::path topology;                    ///< the topology's TOML file
+  fs::path topology;                    ///< the topology's file
+  std::string converted_topology;       ///< replaces that file if it is not TOML
   std::vector<Event> events;            ///< the timeline of the case
   fs::path case_dir;
   nlohmann::ordered_json rerun_parameters;  ///< how to run the case again: see commands/repro/repro_bundle.cc

@@ -10,6 +10,7 @@
 #include "kernel/kernel_ref.h"
 #include "report/setup_text.h"
 #include "stack/stack.h"
+#include "storage/user_image.h"
 
 namespace o2lab {
 
@@ -105,6 +106,12 @@ void LiveCluster::reset_o2cb_cache() {
 void LiveCluster::boot_to_ready_state(const CaseSpec& spec) {
   CaseRecord& record = evidence_.record;
   const std::vector<Node*> nodes = cluster_->nodes();
+  if (const std::string& image = cluster_->topology().requirements.disk_image; !image.empty()) {
+    record.set_step("copy the image");
+    UserImage(image).copy_to(cluster_->disk(0), cluster_->volume_offset(), [this] {
+      if (lab_.interrupted()) fail(ErrorKind::infra, "interrupted");
+    });
+  }
   record.set_step("boot");
   std::vector<Node*> off;
   std::copy_if(nodes.begin(), nodes.end(), std::back_inserter(off),

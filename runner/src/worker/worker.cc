@@ -300,6 +300,7 @@ void Worker::write_case_bundle(const RegisteredCase& test_case, const fs::path& 
     source.layers = lab_.layer_directories(topology, kernels);
     source.repository = options.repository;
     source.topology = topology.file;
+    source.converted_topology = topology.converted_toml;
     source.events = lab_.events().since(from, [](const Event&) { return true; });
     source.events.resize(std::min(source.events.size(), to - from));
     source.case_dir = case_dir;
@@ -315,6 +316,8 @@ void Worker::write_case_bundle(const RegisteredCase& test_case, const fs::path& 
         {"failure", nlohmann::ordered_json(nlohmann::json(signature_of(result)))}};
     if (spec.requirements != Requirements())
       source.rerun_parameters["requirements"] = requirements_as_text(spec.requirements);
+    if (!topology.requirements.disk_image.empty())
+      source.rerun_parameters["requirements"]["DiskImage"] = topology.requirements.disk_image;
     for (const SettingValue& value : spec.settings)
       if (!value.is_in_header && find_requirement_key(value.name) == nullptr)
         source.rerun_parameters["settings"].push_back({{"name", value.name}, {"text", value.text}});

@@ -156,7 +156,14 @@ int repro_bundle(const fs::path& bundle, const RunOptions& options, int max_runs
   // The recorded requirements include those from the command line of the run.
   if (const nlohmann::json& repro = manifest.at("repro"); repro.contains("requirements"))
     modify_case(bundled.name, [&](CaseSpec& spec) {
+      const fs::path beside_script = spec.requirements.disk_image;
       spec.requirements = requirements_from_text(repro.at("requirements"), bundle.native());
+      // A bundle has only a small image of a script's header. Another image may be beside the bundle.
+      const fs::path recorded = spec.requirements.disk_image;
+      for (const fs::path& image : {fs::absolute(bundle).parent_path() / recorded.filename(), beside_script})
+        if (std::error_code ignored;
+            image.filename() == recorded.filename() && fs::is_regular_file(image, ignored))
+          spec.requirements.disk_image = image;
     });
   // O2LAB_ROOT makes the program look for topologies, kernels and images in the bundle.
   ::setenv("O2LAB_ROOT", root.c_str(), 1);

@@ -33,6 +33,7 @@
 #include "kernel/kernel_ref.h"
 #include "reproducer/reproducer_file.h"
 #include "run/run_trials.h"
+#include "stack/o2cb_import.h"
 #include "vm/clock_library.h"
 #include "worker/case_bundle.h"
 #include "worker/host_info.h"
@@ -44,8 +45,8 @@ namespace o2lab {
 namespace {
 
 constexpr const char* kRemoteScriptName = "run.sh";
-constexpr std::array<std::string_view, 4> kOptionsThatNameFiles{"--topology", "--schedule", "--plan",
-                                                                "--expected"};
+constexpr std::array<std::string_view, 5> kOptionsThatNameFiles{"--disk-image", "--topology", "--schedule",
+                                                                "--plan", "--expected"};
 /// Time limit for an interrupted remote run to write its reports and exit.
 constexpr std::chrono::seconds kRemoteRunShutdownTimeout = 120s;
 /// How long to wait for the remote host to return after the connection is lost, for example by a reboot.
@@ -296,6 +297,13 @@ RemoteArguments remote_arguments(const std::vector<std::string>& args) {
       const fs::path sent = fs::path("given") / std::to_string(i) / fs::path(value).filename();
       out.files_to_upload[sent] = value;
       value = sent;
+    } else if (name == "--topology" && !has_topology(value) && is_topology_path(value)) {
+      for (const fs::path& file : topology_files_in(std::exchange(value, ""))) {
+        const fs::path sent =
+            fmt::format("given/{}/{}-{}", i, out.files_to_upload.size(), file.filename().native());
+        out.files_to_upload[sent] = file;
+        value += (value.empty() ? "" : ",") + sent.native();
+      }
     }
     out.args.insert(out.args.end(), {name, value});
   }

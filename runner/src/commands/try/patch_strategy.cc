@@ -39,9 +39,13 @@ std::string key_of_case(const RunOptions& run, const RegisteredCase& one) {
   const fs::path file = run.repository / one.spec.file;
   std::string source = read_file_or_empty(file);
   if (is_reproducer(file))
-    for (const ScriptFile& header : files_used_by_case_file(file, source))
+    for (const ScriptFile& header : headers_of_reproducer(file, source))
       source += read_file_or_empty(file.parent_path() / header.name);
   const Topology values = topology_of_case(one.spec, run.topology);
+  source += values.converted_toml;
+  if (const std::string& image = values.requirements.disk_image; !image.empty())
+    source +=
+        fmt::format("{} {}", fs::file_size(image), fs::last_write_time(image).time_since_epoch().count());
   const auto required = requirements_as_text(values.requirements);
   return fmt::format("{} {} {}{}\n{}", one.full_name(), topology,
                      load_image(run.repository, values.image).info.value("hash", ""),
