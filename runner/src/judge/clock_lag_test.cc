@@ -22,6 +22,14 @@ CaseResult late_fence() {
   return result;
 }
 
+TEST(ClockLagOfScripts, FailedCheckIsRetriedOnlyAtAConstantRate) {
+  CaseResult result;
+  result.verdict = Verdict::fail;
+  result.messages = {{"cmp failed", "steps.sh", 3, FindingKind::check}};
+  EXPECT_EQ(clock_lag_reason(result, parse_clock_speed("auto"), 1s), "");
+  EXPECT_NE(clock_lag_reason(result, parse_clock_speed("8"), 1s), "");
+}
+
 TEST(ClockDoubt, FailureOfLaggingNodesIsInconclusive) {
   EXPECT_THAT(clock_lag_reason(late_fence(), {8, 8}, 12s),
               testing::AllOf(testing::HasSubstr("--clock 8"), testing::HasSubstr("12.00 s"),
