@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Guards: with data=writeback, a power cut after a small write to a clone loses none of the existing data around the write
+# Clock: auto
 # Nodes: 2
 node1 'umount /mnt; mount -t ocfs2 -o data=writeback /dev/shared0 /mnt'
 node1 'xfs_io -f -c "pwrite -q -S 65 0 8m" /mnt/source; sync; cp --reflink=always /mnt/source /mnt/clone; sync'
