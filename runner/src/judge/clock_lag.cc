@@ -92,10 +92,10 @@ std::string clock_lag_reason(const CaseResult& result, ClockSpeed pace, Duration
           result.kernel_reports.begin(), result.kernel_reports.end(),
           [&](const CaseKernelReport& report) { return cannot_be_caused_by_slow_node(result, report); }))
     return {};
-  // A check of a script is as final as in real time, because an `auto` clock waits for slow nodes. A retry
-  // would sit through the kernel's timeouts, and could hide a rare bug.
-  if (!pace.is_constant() && !result.messages.empty() && result.messages.front().kind == FindingKind::check &&
-      result.messages.front().file.ends_with(".sh"))
+  // Unless a time limit has expired, a check of a script is as final as in real time. A retry would sit
+  // through the kernel's timeouts, and could hide a rare bug.
+  if (!pace.is_constant() && !result.facts.contains(kHangMetric) && !result.messages.empty() &&
+      result.messages.front().kind == FindingKind::check && result.messages.front().file.ends_with(".sh"))
     return {};
   return fmt::format("with --clock {}, its nodes were {} late in total: {}", text_of(pace), human(lag),
                      result.reason());

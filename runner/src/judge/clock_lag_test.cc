@@ -22,12 +22,14 @@ CaseResult late_fence() {
   return result;
 }
 
-TEST(ClockLagOfScripts, FailedCheckIsRetriedOnlyAtAConstantRate) {
+TEST(ClockLagOfScripts, FailedCheckIsRetriedOnlyIfTheClockMayBeTheCause) {
   CaseResult result;
   result.verdict = Verdict::fail;
   result.messages = {{"cmp failed", "steps.sh", 3, FindingKind::check}};
   EXPECT_EQ(clock_lag_reason(result, parse_clock_speed("auto"), 1s), "");
   EXPECT_NE(clock_lag_reason(result, parse_clock_speed("8"), 1s), "");
+  result.add_metric(kHangMetric, 3);
+  EXPECT_NE(clock_lag_reason(result, parse_clock_speed("auto"), 1s), "");
 }
 
 TEST(ClockDoubt, FailureOfLaggingNodesIsInconclusive) {

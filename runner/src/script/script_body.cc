@@ -9,6 +9,7 @@
 #include "base/valid_text.h"
 #include "bash/missing_programs.h"
 #include "caseapi/lab.h"
+#include "judge/clock_lag.h"
 #include "script/script_header.h"
 #include "script/script_monitor.h"
 #include "script/script_run.h"
@@ -144,6 +145,8 @@ void run_script(Lab& lab) {
   const std::optional<Finding> failure = run.failure(nodes_dead_since(lab, begin));
   if (!failure || failure->kind != FindingKind::setup)
     record_missing_programs(lab.record(), run, monitor, failure.has_value());
+  if (const std::optional<int> seconds = run.expired_time_limit())
+    lab.record().add_metric(kHangMetric, *seconds);
   if (failure) record_script_failure(lab.record(), *failure);
   for (const Finding& warning : run.warnings()) lab.record().warn(warning);
 }

@@ -7,8 +7,10 @@
 #include <charconv>
 
 #include "base/paths.h"
+#include "base/strings.h"
 #include "base/user_text.h"
 #include "base/valid_text.h"
+#include "worker/node_exec.h"
 #include "worker/script_link.h"
 
 namespace o2lab {
@@ -142,6 +144,13 @@ std::optional<Finding> ScriptRun::failure(const std::set<int>& dead_nodes) const
 std::optional<Finding> ScriptRun::ignored_missing_program() const {
   const std::optional<ScriptFailure>& skipped = failure_records_.ignored_missing_program();
   return skipped ? std::optional(describe_failure(source_, *skipped, last_traced_command_)) : std::nullopt;
+}
+
+std::optional<int> ScriptRun::expired_time_limit() const {
+  const std::optional<ScriptFailure> failed = failure_records_.failure(status_->ok(), {}, false);
+  if (!failed || !failed->details) return {};
+  if (failed->details->check == "wait_until") return parse_number<int>(failed->details->argument).value_or(0);
+  return failed->details->code == kExitCodeTimedOut ? std::optional(0) : std::nullopt;
 }
 
 std::vector<Finding> ScriptRun::warnings() const {

@@ -52,6 +52,8 @@ class ScriptRun {
   std::optional<Finding> failure(const std::set<int>& dead_nodes) const;
   /// See ScriptFailureRecords::ignored_missing_program().
   std::optional<Finding> ignored_missing_program() const;
+  /// If a time limit has failed the script, returns its seconds, or 0 if they are unknown.
+  std::optional<int> expired_time_limit() const;
   std::vector<Finding> warnings() const;
 
  private:

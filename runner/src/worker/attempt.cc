@@ -82,18 +82,25 @@ std::string no_audit_reason(const CaseSpec& spec) {
   return spec.umount ? "" : "the case does not unmount its volumes";
 }
 
-/// Returns whether an error before the body of the case says nothing about the kernel. The plain set-up of a
+/// Returns whether a failure before the body of the case says nothing about the kernel. The plain set-up of a
 /// C++ case is known to work, so it fails on a kernel that cannot mount. A script has not reached its steps
 /// then.
-bool is_error_of_setup(const Error& error, const CaseSpec& spec, const Topology& topology) {
-  if (error.kind() != ErrorKind::check && error.kind() != ErrorKind::timeout)
-    return error.kind() == ErrorKind::input;
+bool has_setup_of_user(const CaseSpec& spec, const Topology& topology) {
   const auto changes_volume = [](const SettingValue& value) {
     const char* key = find_setting(value.name)->toml_key;
     return key != nullptr && std::string_view(key).starts_with("disk.");
   };
   return is_case_file(spec.file) || std::ranges::any_of(spec.settings, changes_volume) ||
-         topology.requirements.mount != spec.requirements.mount;
+         topology.requirements.mount != spec.requirements.mount || topology.format != spec.format;
+}
+
+/// Turns a failed step of the set-up into a setup finding. A kernel report or a death remains a failure.
+void reclassify_as_setup_failure(CaseResult& result) {
+  if (result.failure != FailureClass::expectation && result.failure != FailureClass::timeout) return;
+  Finding& first = result.messages.front();
+  first.kind = FindingKind::setup;
+  if (result.failure == FailureClass::timeout) first.seen = name_of(ErrorKind::timeout);
+  result.failure = first.failure = FailureClass::infra;
 }
 
 void warn_of_ineffective_requirements(const CaseSpec& spec, Cluster& cluster, CaseRecord& record) {
@@ -196,12 +203,7 @@ CaseResult CaseAttempt::run(const RegisteredCase& test_case, const fs::path& cas
     for (const auto& [node, name] : result.kernels) others[node] = &lab_.kernel(name);
     result.kernel_description = describe(lab_.kernel(result.flavour), others);
     if (!ready) return;
-    try {
-      result.checkpoint = cluster_source_.bring_up(spec, case_dir, seed);
-    } catch (const Error& error) {
-      if (evidence_.record.failed() || lab_.interrupted() || !is_error_of_setup(error, spec, topology)) throw;
-      return evidence_.record.fail(FailureClass::infra, setup_finding(error));
-    }
+    result.checkpoint = cluster_source_.bring_up(spec, case_dir, seed);
     brought_up = true;
     warn_of_ineffective_requirements(spec, live_cluster_.cluster(), evidence_.record);
     Lab lab(spec, live_cluster_.cluster(), live_cluster_.o2cb(), lab_.hub(), lab_.events(), evidence_.oracle,
@@ -362,6 +364,10 @@ void CaseAttempt::decide_verdict(const CaseSpec& spec, const fs::path& case_dir,
                              *infra_failure);
     if (lab_is_to_blame) result.failure = FailureClass::infra;
   }
+  const auto starts_body = [](const Event& event) { return event.is(event_type::kCaseBodyStarted); };
+  if (has_setup_of_user(spec, context.topology) &&
+      lab_.events().since(first_event_position_, starts_body).empty())
+    reclassify_as_setup_failure(result);
   result.verdict = verdict_of(record, result.failure);
   if (result.verdict == Verdict::pass && !skip_reason.empty()) {
     result.verdict = Verdict::skip;
