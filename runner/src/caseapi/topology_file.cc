@@ -30,8 +30,6 @@ std::vector<TomlSection> topology_toml_sections() {
 
 /// Checks the constraints between pairs of topology keys, such as keepalive_delay < idle_timeout.
 void check_related_keys(const TomlReader& in, const Topology& out) {
-  if (const std::string error = stack_error(out.stack, out.file_system); !error.empty())
-    in.fail_at_key("disk.file_system", "{}", error);
   if (const std::string error = storage_error(out.storage, out.stack, out.format); !error.empty())
     in.fail_at_key("disk.storage", "{}", error);
   if (std::ssize(out.kernels) > out.nodes)
@@ -66,6 +64,8 @@ Topology parse_topology(std::string_view text, const fs::path& display_path) {
                        display_path.parent_path()},
                       out);
   }
+  if (const std::string error = stack_error(out.stack, out.file_system); !error.empty())
+    in.fail_at_key("disk.file_system", "{}", error);
   in.require("cluster.nodes");
   // All time limits of the cases are computed from the o2cb timeouts, so the topology file must set each
   // timeout explicitly.
