@@ -13,11 +13,9 @@ std::string write_file_command(const std::string& file, const std::string& text)
 }
 
 std::string corosync(const Topology& topology, int nodes, Duration token) {
-  // Socket IPC makes connections cheaper than shared memory does; see kStartPacemaker.
   std::string text = fmt::format(
       "totem {{\n  version: 2\n  cluster_name: {}\n  transport: knet\n  token: {}\n}}\n"
       "quorum {{\n  provider: corosync_votequorum\n{}}}\n"
-      "qb {{\n  ipc_type: socket\n}}\n"
       "logging {{\n  to_stderr: no\n  to_syslog: no\n  to_logfile: yes\n"
       "  logfile: /var/log/corosync/corosync.log\n}}\n"
       "nodelist {{\n",
