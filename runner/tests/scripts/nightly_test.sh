@@ -149,6 +149,8 @@ echo 'sweep | sweep | stock | |' >"$tmp/table"
 nightly 'a sweep starts' 0 'nothing new' --keep 1
 echo check >"$fake/A.Point2"
 nightly 'a sweep continues in the next night' 1 '^sweep: A.Point2: new: ' --keep 1
+echo error >"$fake/A.Point3"
+nightly 'the error of a point is named' 4 'no verdict: A.Point3: ' --keep 1
 
 # The culprit is on a merged branch that is older than the first fetch.
 echo 'main | cases | KERNEL | |' >"$tmp/table"

@@ -77,6 +77,14 @@ class ItemRunner {
     return !runs.empty() && std::ranges::any_of(runs.back().run.cases, is_skipped_for_budget);
   }
 
+  std::optional<std::string> error_of_last_run(const std::string& item) const {
+    if (const std::vector<NightRun> runs = runs_in(dir_ / item); !runs.empty())
+      for (const CaseResult& one : runs.back().run.cases)
+        if (one.verdict == Verdict::error)
+          return to_truncated_line(one.full_name() + ": " + first_line(one.reason()));
+    return std::nullopt;
+  }
+
   ItemResult result_of(const std::string& item, const ChildResult& ended) const {
     if (ended.code == 0) return {item, was_cut_off(item) ? "interrupted" : "pass"};
     if (!night_.children.has_time() && !(kind_.has_runs && ended.code == 1)) return {item, "interrupted"};
@@ -88,6 +96,7 @@ class ItemRunner {
                    : ended.code == 77 ? "skip"
                                       : "error",
                    to_truncated_line(last_line(log))};
+    if (out.result == "error" && kind_.has_runs) out.reason = error_of_last_run(item).value_or(out.reason);
     if (!has_failed) return out;
     if (kind_.findings != nullptr) out.findings = kind_.findings(dir_ / item);
     for (const std::string& line : split_lines(log))
