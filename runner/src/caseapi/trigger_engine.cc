@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "caseapi/trigger_engine.h"
 
+#include <poll.h>
+
 #include <csignal>
 
 #include "base/clock_deadline.h"
 #include "base/lab_clock.h"
+#include "base/signals.h"
 #include "caseapi/recovery_master.h"
 #include "cluster/volume_disks.h"
 #include "fault/write_classifier.h"
@@ -138,6 +141,7 @@ void TriggerEngine::execute(size_t index, const TriggerTable::Entry& entry) noex
       TriggeredFault(*this, index).release();
     }
   } catch (const std::exception& error) {
+    if (pollfd stop{stop_signal_fd(), POLLIN, 0}; ::poll(&stop, 1, 0) > 0) lab_.record().mark_interrupted();
     const auto* known = dynamic_cast<const Error*>(&error);
     const bool is_infra = known == nullptr || known->kind() == ErrorKind::infra;
     if (!lab_.record().failed())

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <set>
 
 #include "base/strings.h"
 #include "base/valid_text.h"
@@ -56,28 +57,30 @@ std::vector<CapturedMessage> read_messages_near(const fs::path& capture, TimePoi
   return out;
 }
 
-ChartRow chart_row_of(const CapturedMessage& one) {
+ChartRow chart_row_of(const CapturedMessage& one, bool was_held) {
   const ClusterMessage& message = one.message;
-  ChartRow row{to_ns(one.at), message.from, message.to, message.text(), one.is_stopped && !one.reply_status};
+  ChartRow row{to_ns(one.at), message.from, message.to, message.text(), one.is_stopped && !was_held};
   const int status = one.reply_status.value_or(message.status);
   const bool is_unanswered = message.id && !message.is_reply && !one.reply_status && !row.is_lost;
   const char* error = status < 0 && status > -4096 ? ::strerrorname_np(-status) : nullptr;
   if (status != 0) row.text += error != nullptr ? fmt::format(" = -{}", error) : fmt::format(" = {}", status);
+  if (was_held) row.text += ", held";
   if (is_unanswered) row.text += ", no reply";
   row.is_problem = row.is_lost || is_unanswered || (status < 0 && status != -EINPROGRESS);
   return row;
 }
 
-/// Merges each row into an equal one shortly before it, so that a retry loop appears once.
+/// Shortens a retry loop to two rounds. A single repetition stays in its place, because it may be the cause.
 std::vector<ChartRow> without_repeated_rows(const std::vector<ChartRow>& rows) {
-  constexpr size_t kMaxLoopRows = 6;
+  constexpr size_t kMaxLoopRows = 10;
   std::vector<ChartRow> out;
   std::vector<int> counts;
   size_t after_note = 0;
   for (const ChartRow& row : rows) {
     size_t index = std::max(after_note, out.size() - std::min(out.size(), kMaxLoopRows));
     const auto key = [](const ChartRow& one) { return std::tie(one.from, one.to, one.text, one.is_lost); };
-    while (index < out.size() && key(out[index]) != key(row)) ++index;
+    for (int kept = row.from == 0 ? 1 : 2; index < out.size(); ++index)
+      if (key(out[index]) == key(row) && --kept == 0) break;
     if (index == out.size()) {
       out.push_back(row);
       counts.push_back(0);
@@ -102,6 +105,8 @@ std::vector<ChartRow> message_chart(const fs::path& capture, const CaseResult& r
   }
   std::vector<ChartRow> rows;
   std::optional<TimePoint> death;
+  std::map<int, TimePoint> last_releases;
+  std::set<int> victims;
   for (const Event& event : events) {
     if (event.at > failed_at) continue;
     const bool kills = event.is(event_type::kTriggerFired) && event.fields.value("kills", false);
@@ -109,14 +114,18 @@ std::vector<ChartRow> message_chart(const fs::path& capture, const CaseResult& r
     if (event.is(event_type::kTriggerFired)) mentions += event.fields.value("text", "");
     if (event.is(event_type::kNodeGone))
       rows.push_back({to_ns(event.at), event.node, 0, "is dead", false, true});
-    if (event.is(event_type::kMessageReleased))
-      rows.push_back({to_ns(event.at), event.node, 0, "gets its stopped messages delivered"});
+    if (event.is(event_type::kMessageReleased)) {
+      rows.push_back({to_ns(event.at), event.node, 0, "gets its held messages delivered"});
+      if (!victims.contains(event.node)) last_releases[event.node] = event.at;
+    }
+    if (kills) victims.insert(event.node);
   }
   const std::vector<CapturedMessage> messages = read_messages_near(capture, death.value_or(failed_at));
   if (messages.empty() || messages.front().at > failed_at) return {};
   for (const CapturedMessage& one : messages) {
     if (one.at > failed_at) break;
-    ChartRow row = chart_row_of(one);
+    ChartRow row =
+        chart_row_of(one, one.is_stopped && (one.reply_status || one.at < last_releases[one.message.from]));
     // A recovery moves dozens of locks, which would hide its steps.
     if (death && !row.is_problem && one.message.field("class") != "recovery" &&
         !contains(mentions, one.message.field("lock")))

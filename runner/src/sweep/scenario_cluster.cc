@@ -233,7 +233,7 @@ void ScenarioCluster::check_exclusion() {
   on(holders, "hand the locks over",
      fmt::format("read p </run/holder; kill $p; until [ -s /run/granted ]; do sleep 1; done; {}",
                  kCheckWaiter));
-  on(members(), "take every lock", "for f in /mnt/x?; do flock 9 9<$f; done; : >/mnt/new$me");
+  on(members(), "take every lock", "for f in /mnt/x?; do flock 9 9<$f; done");
 }
 
 void ScenarioCluster::check_log() {

@@ -5,20 +5,26 @@
 
 namespace o2lab {
 
+// The focus of each section omits the queries that change no state on their receiver. The flocks stand for
+// all locks, because they have holders and waiters that the checks know.
+
 void mount_scenario(Lab& lab) {
   ScenarioCluster::run(lab, [](ScenarioCluster& cluster) {
     cluster.unmount({3});
     cluster.hold_locks(1, {1, 2});
-    cluster.section({"QUERY_*", "*JOIN*", "RCOM_*", "slot-map*", "journal*"}, [&] { cluster.mount(3); });
+    cluster.section({"*JOIN*", "RCOM_*", "slot-map*", "journal*"}, [&] { cluster.mount(3); });
   });
 }
 
 void unmount_scenario(Lab& lab) {
   // With a fourth node, the messages of a migration become broadcasts.
-  ScenarioCluster::run(lab, [](ScenarioCluster& cluster) {
+  ScenarioCluster::run(lab, [&](ScenarioCluster& cluster) {
     cluster.hold_locks(3, {1, 2});
-    cluster.section({"*EXIT_DOMAIN*", "MIG*", "ASSERT_MASTER*", "DEREF*", "RCOM_LO*", "FIN*", "slot-map*"},
-                    [&] { cluster.unmount({3}); });
+    cluster.section({"*EXIT_DOMAIN*", "*flock", "RCOM_NAMES*", "RCOM_LO*", "FIN*", "slot-map*"}, [&] {
+      cluster.unmount({3});
+      // fs/dlm does not migrate: the remaining nodes remaster the locks after the unmount.
+      if (!lab.has_o2cb()) cluster.wait_for_recovery();
+    });
   });
 }
 
@@ -26,7 +32,7 @@ void lock_scenario(Lab& lab) {
   ScenarioCluster::run(lab, [](ScenarioCluster& cluster) {
     cluster.hold_locks(1, {2, 3});
     // Each node later takes the lock again, whichever node has died.
-    cluster.section({"*MASTER*", "*LOCK*", "PROXY_AST*"}, [&] {
+    cluster.section({"*flock*", "*bast"}, [&] {
       cluster.on({2}, "take the first lock",
                  "exec 9</mnt/log; flock -s 9; sleep 1d >&- 2>&- & echo $! >/run/first");
       cluster.on({3}, "share the lock", "flock -s 9 9</mnt/log");
@@ -41,10 +47,12 @@ void lock_scenario(Lab& lab) {
 void recovery_scenario(Lab& lab) {
   ScenarioCluster::run(lab, [](ScenarioCluster& cluster) {
     cluster.hold_locks(4, {1, 2, 3});
-    cluster.section({"*RECO*", "*recovery*", "LOCK_REQUEST*", "MASTER_REQUERY*", "EVICT*", "RCOM_*"}, [&] {
-      cluster.kill(4);
-      cluster.wait_for_recovery();
-    });
+    cluster.section({"*RECO*", "*MASTER-*recovery", "*REQUEST-*recovery", "*LOCK-*recovery",
+                     "*recovery-flock", "LOCK_REQUEST*", "RCOM_*"},
+                    [&] {
+                      cluster.kill(4);
+                      cluster.wait_for_recovery();
+                    });
   });
 }
 

@@ -8,6 +8,7 @@
 #include "base/user_text.h"
 #include "bash/script_files.h"
 #include "campaign/bug_folder.h"
+#include "caseapi/case_stacks.h"
 #include "cluster/requirements_text.h"
 #include "fuzz/known_bugs.h"
 #include "judge/finding_id.h"
@@ -63,8 +64,10 @@ Finding main_finding_of(const CaseResult& result) {
 
 std::string cause_of(const Finding& finding) {
   constexpr size_t kMaxBytes = 300;
-  // The script of a finding has another name and other line numbers than its scenario.
-  static const Pattern place(R"(^[^:]+\.sh:\d+: )"), varying(R"(\bnode ?\d+\b|\b[0-9A-Z][0-9a-fA-F]{20,}\b)");
+  // The script of a finding has another name and other line numbers than its scenario. The code of fsck says
+  // more than the text before it.
+  static const Pattern place(R"(^[^:]+\.sh:\d+: |^audit fsck_clean: [^[]*(?=\[))"),
+      varying(R"(\bnode ?\d+\b|\b[0-9A-Z][0-9a-fA-F]{20,}\b)");
   const bool has_title = finding.kind == FindingKind::kernel_report && !finding.seen.empty();
   const std::string line =
       first_line(has_title ? finding.seen : text_without_step_suffix(finding)).substr(0, kMaxBytes);
@@ -91,15 +94,16 @@ std::string script_of_point(const SweepPoint& point, const CaseSpec& scenario, c
   if (!is_script_scenario(scenario))
     return fmt::format("{}{}scenario {}.{}\n", script_header_for(scenario, topology), fault, scenario.suite,
                        scenario.name);
+  const bool keeps_topology = topology.empty() || topology == kAutoTopology;
   std::string header, body;
   for (const std::string& line : split_lines(read_user_text_file(scenario.file))) {
     const std::string text = trimmed(line);
     if (!body.empty() || (!text.empty() && !text.starts_with('#')))
       body += line + "\n";
-    else if (topology.empty() || !lower_case(text).starts_with("# topology:"))
+    else if (keeps_topology || !lower_case(text).starts_with("# topology:"))
       header += line + "\n";
   }
-  return header + (topology.empty() ? "" : "# Topology: " + topology + "\n") + fault + body;
+  return header + (keeps_topology ? "" : "# Topology: " + topology + "\n") + fault + body;
 }
 
 void write_sweep_finding(const fs::path& dir, const SweepFinding& finding, const SweepState& state,

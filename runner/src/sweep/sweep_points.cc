@@ -83,10 +83,9 @@ std::vector<SweepPoint> derive_points(const std::vector<ClusterMessage>& recordi
     }
   };
   std::map<std::string, std::vector<ClusterMessage>> by_kind;
-  std::set<std::tuple<std::string, int, int, int, size_t>> covered;
+  std::set<std::tuple<std::string, std::pair<int, int>, int, size_t>> covered;
   std::map<std::string, size_t> write_runs;
   std::string last_write, last_request;
-  int initiator = 0;
   for (const ClusterMessage& message : recording) {
     const std::string kind = point_name_of(trigger_for_kind_of(message));
     if (!rules.is_exhaustive && std::ranges::none_of(rules.focus, [&](const std::string& pattern) {
@@ -100,11 +99,11 @@ std::vector<SweepPoint> derive_points(const std::vector<ClusterMessage>& recordi
       is_new = std::exchange(last_write, kind) != kind &&
                (++write_runs[kind] <= kRunsPerWriteClass || rules.is_exhaustive);
     } else {
-      if (initiator == 0) initiator = message.from;
       if (!message.is_reply) last_request = kind;
-      const int role = rules.is_exhaustive || message.from == initiator ? message.from : 0;
-      is_new =
-          covered.emplace(kind, role, rules.is_exhaustive ? message.to : 0, message.status, position).second;
+      const std::pair nodes = rules.is_exhaustive ? std::pair(message.from, message.to) : std::pair(0, 0);
+      // The master of a resource and the other nodes reply differently, and only the master has more to send.
+      const int status = rules.is_exhaustive || message.kind == "MASTER_REQUEST" ? message.status : 0;
+      is_new = covered.emplace(kind, nodes, status, position).second;
     }
     if (is_new)
       add(message, trigger_for(message, earlier),

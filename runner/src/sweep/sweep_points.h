@@ -33,8 +33,8 @@ struct PointRules {
   int nodes = 0;
 };
 
-/// Messages are merged if they agree in kind, class of lock, status, position within a broadcast, and in
-/// whether their sender began the exchange. Writes give a point where their class changes, twice per class.
+/// Messages are merged if they agree in kind, class of lock and position within a broadcast. Writes give a
+/// point where their class changes, twice per class.
 std::vector<SweepPoint> derive_points(const std::vector<ClusterMessage>& recording, const PointRules& rules);
 
 /// Sorts the points so that every prefix is as varied as possible: by rank, with the scenarios taking turns.

@@ -9,6 +9,7 @@
 #include "base/strings.h"
 #include "base/valid_text.h"
 #include "judge/bug_effects.h"
+#include "judge/finding_id.h"
 #include "report/message_chart.h"
 #include "run/first_lines.h"
 #include "run/worker_pool.h"
@@ -100,6 +101,7 @@ std::optional<Trial> SweepStrategy::next_trial(const Trial*) {
   if (point != nullptr) {
     input["point"] = *point;
     trial.as = point->full_name();
+    trial.keeps_clock = true;
   }
   write_file(sweep_trial_file(run_dir_, run_.seed + trial.repetition), json_text(input));
   running_.emplace(trial.repetition, task);
@@ -188,9 +190,9 @@ void SweepStrategy::on_point(SweepPoint& point, CaseResult& result) {
     is_new_finding = finding == findings.end();
     if (is_new_finding) {
       queue_.push_front({Task::Kind::repeat, findings.size()});
-      finding =
-          findings.insert(finding, {name_for_cause(cause, findings), cause, point, failure.text,
-                                    read_file_or_empty(run_dir_ / result.folder() / kMessageChartText)});
+      finding = findings.insert(
+          finding, {name_for_cause(cause, findings), cause, point, text_without_step_suffix(failure),
+                    read_file_or_empty(run_dir_ / result.folder() / kMessageChartText)});
     }
     point.cause = finding->name;
     write_folder(*finding);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "worker/sweep_requests.h"
 
-#include "base/lab_clock.h"
 #include "caseapi/trigger_engine.h"
 
 namespace o2lab {
@@ -15,7 +14,6 @@ void run_case_as_scenario(Lab& lab, const std::string& name) {
   if (one->spec.nodes != lab.spec().nodes || effective_stack(one->spec) != effective_stack(lab.spec()))
     fail(ErrorKind::input, "scenario {}: the script needs `# Nodes: {}` and `# Stack: {}`", name,
          one->spec.nodes, effective_stack(one->spec));
-  const BusyScope busy;
   one->body(lab);
 }
 

@@ -15,12 +15,14 @@ struct Trial {
   /// If not negative, the nodes load the modules of this prefix of the patch series in `kernel`. They then
   /// stay up for the next trial of the same case.
   int prefix = -1;
-  bool boots = false;      ///< boot new nodes instead of restoring a checkpoint or reusing nodes
-  std::string as = {};     ///< if set, replaces the case name (without the suite) in the results
-  bool known_red = false;  ///< a failure is expected, so no bundle is written
-  int side = 0;            ///< the caller's tag for the trial, such as its side in an A/B test
-  std::string label = {};  ///< shown after the case name in progress output; not sent to the worker
+  bool boots = false;        ///< boot new nodes instead of restoring a checkpoint or reusing nodes
+  std::string as = {};       ///< if set, replaces the case name (without the suite) in the results
+  bool known_red = false;    ///< a failure is expected, so no bundle is written
+  int side = 0;              ///< the caller's tag for the trial, such as its side in an A/B test
+  std::string label = {};    ///< shown after the case name in progress output; not sent to the worker
+  bool keeps_clock = false;  ///< do not retry a failure on a slower clock, where a race may end differently
 };
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Trial, test, repetition, kernel, prefix, boots, as, known_red, side)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Trial, test, repetition, kernel, prefix, boots, as, known_red, side,
+                                   keeps_clock)
 
 }  // namespace o2lab

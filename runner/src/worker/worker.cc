@@ -199,7 +199,8 @@ CaseResult Worker::run(const RegisteredCase& requested, const Trial& trial) {
     result.retried_reports = retried_reports;
     for (const std::string& id : races) result.known_bugs[id] = bug_effect::kRetried;
     std::string reason = reason_to_retry_after_race(result, races);
-    if (reason.empty()) reason = reason_to_retry(result, number == 1 + std::ssize(races));
+    if (reason.empty() && !(trial.keeps_clock && result.verdict == Verdict::fail))
+      reason = reason_to_retry(result, number == 1 + std::ssize(races));
     if (reason.empty()) break;
     retry_reasons.push_back(reason);
     retried_findings.insert(retried_findings.end(), result.messages.begin(), result.messages.end());

@@ -115,8 +115,7 @@ void add_sweep_options(Args& args, SweepArguments& arguments) {
       "Start with the points that earlier sweeps with --continue and the same --results have run longest ago, on any kernel");
   add_jobs_option(args, arguments.limits.workers, "Run N points in parallel");
   add_kernel_option(args, arguments.run.flavour);
-  args.add("--topology", arguments.run.topology,
-           "Name or path of a topology. Default: that of each scenario");
+  args.add("--topology", arguments.run.topology, "Name or path of a topology. Default: as in `o2lab run`");
   args.add("--seed", arguments.run.seed, "Seed of the first trial. Default: derived from the clock");
   add_known_bugs_option(args);
 }
@@ -173,6 +172,8 @@ Exit: 0 no failures but those of known bugs, 1 a new finding, 3 host error, 4 no
   choice.selection = "nightly";
   load_and_select_cases(choice, run);
   reject_unknown_patterns(choice.patterns);
+  if (!resume.was_given() && !args.declared_option("--topology").was_given())
+    settings.topology = run.topology = default_topology(choice, run);
   return run_supervised([&](const StopFd& stop) { return run_sweep(arguments, choice, stop); });
 }
 
