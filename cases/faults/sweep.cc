@@ -24,6 +24,11 @@ constexpr Scenario kScenarios[] = {
     {"Replay", replay_scenario, 3, 0, "a survivor replays the journal of a dead node and deletes its orphan"},
 };
 
+void in_user_mode(CaseSpec& spec) {
+  UserMode()(spec);
+  FromPart(series_part::kFirstUserModePart)(spec);
+}
+
 void add(const Scenario& scenario, const char* suffix, const std::vector<CaseOption>& options) {
   CaseSpec spec;
   spec.suite = kScenarioSuite;
@@ -38,14 +43,29 @@ void add(const Scenario& scenario, const char* suffix, const std::vector<CaseOpt
 // Of two equal points, the sweep prefers that of the earlier scenario. User mode is the cheapest.
 [[maybe_unused]] const bool are_registered = [] {
   for (const Scenario& one : kScenarios)
-    add(one, "User",
-        {Nodes(one.nodes), OnTopology("kernel-defaults"), UserMode(),
-         FromPart(series_part::kFirstUserModePart)});
+    add(one, "User", {Nodes(one.nodes), OnTopology("kernel-defaults"), in_user_mode});
   for (const Scenario& one : kScenarios) add(one, "", {Nodes(one.nodes), OnTopology("kernel-defaults")});
   for (const Scenario& one : kScenarios)
     if (one.gfs2_nodes > 0) add(one, "Gfs2", {Nodes(one.gfs2_nodes), OnStack("dlm"), OnFileSystem("gfs2")});
   return true;
 }();
+
+void run_point(Lab& lab, CaseBody scenario, const FaultTrigger& trigger) {
+  lab.kill_at(trigger.recovered_by(NodeRole::receiver()).in_section(), NodeRole::sender());
+  scenario(lab);
+}
+
+LAB_CASE(
+    SweepPoint, RecoveryMasterDiesBetweenTwoFinalizeMessages, Nodes(4), in_user_mode,
+    Guards(
+        "a lock keeps one master and one holder if the recovery master dies after it has informed only one peer")) {
+  run_point(lab, recovery_scenario, before_message("FINALIZE_RECO").with("stage=1").nth(2));
+}
+
+LAB_CASE(SweepPoint, MigrationTargetDiesDuringAnUnmount, Nodes(4), in_user_mode,
+         Guards("a node that unmounts can recover the peer to which it was migrating a lock")) {
+  run_point(lab, unmount_scenario, before_message("MIG_LOCKRES").reply().with("class=flock"));
+}
 
 LAB_CASE(
     Trigger, HoldsAMessageAndKillsBeforeACommit, Nodes(2),
