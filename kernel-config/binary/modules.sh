@@ -31,9 +31,14 @@ link_modules_of() { # DIR [SUBDIR]
   done
 }
 
+# Prints the paths in all_modules in the order in which the distributions' depmod prefers them.
+list_modules_by_priority() {
+  find "$all_modules" -type l -printf '%P\n' | sed 's,^updates/,1&,;t;s,^weak-updates/,3&,;t;s,^kernel/,4&,;t;s,^,2,' | sort | cut -c2-
+}
+
 # Merges the modules of all inputs into the tree of links all_modules, and fills module_paths and is_built_in.
 link_all_modules() {
-  local directory name path type used=$'\n'$image/
+  local directory name path type chosen skipped='' used=$'\n'$image/
   all_modules=$store/lib/modules/$release other_release=''
   rm -rf "${store:?}/lib"
   mkdir -p "$all_modules"
@@ -42,7 +47,7 @@ link_all_modules() {
   else
     while IFS= read -r directory; do
       if [[ ${directory##*/} =~ ^[0-9]+\.[0-9]+ && ${directory##*/} != "$release" && $directory == */modules/* ]]; then
-        other_release=${directory##*/}
+        other_release=${directory##*/} skipped+=$'\n'$directory/
       else
         used+=$'\n'$directory/
         # A link in a package could point to any file of the host.
@@ -52,16 +57,20 @@ link_all_modules() {
     done < <(find_in_roots -name modules.builtin -o -type d -regex '.*/modules/\([0-9][^/]*/\)?\(kernel\|updates\|extra\)' | sed 's,/[^/]*$,,' | sort -u)
   fi
   for directory in "${roots[@]}"; do
-    if [[ $directory == "$cache"/* || $used == *$'\n'"${directory%/}"/* ]]; then continue; fi
+    if [[ $used == *$'\n'"${directory%/}"/* ]]; then continue; fi
+    # A package without modules, such as the headers, does no harm.
+    if [[ $directory == "$cache"/* && $skipped != *$'\n'"$directory"/* ]]; then continue; fi
     if [[ -n $other_release ]]; then refuse_other_release "$other_release"; fi
     die 2 "$directory: neither the kernel image nor installed modules are in this directory: put modules below lib/modules/$release/updates"
   done
-  # As for depmod, a module in updates/ has the highest priority, and one in kernel/ the lowest.
   while IFS= read -r path; do
     name=${path##*/} name=${name%.ko*} name=${name//-/_}
-    if [[ -z $name || ${module_paths[$name]:-} == updates/* ]]; then continue; fi
-    if [[ $path != kernel/* || -z ${module_paths[$name]:-} ]]; then module_paths[$name]=$path; fi
-  done < <(find "$all_modules" -type l -printf '%P\n' | sort)
+    if [[ -z $name ]]; then continue; fi
+    chosen=${module_paths[$name]:=$path}
+    if [[ $chosen != "$path" && $path != kernel/* && ${chosen%%/*} == "${path%%/*}" ]] && ! cmp -s "$all_modules"/{"$chosen","$path"}; then
+      refuse "both $chosen and $path replace the module $name: remove one"
+    fi
+  done < <(list_modules_by_priority)
   touch "$all_modules"/modules.{builtin,builtin.modinfo,order}
   while IFS= read -r name; do is_built_in[$name]=yes; done < <(sed -nE 's,.*/(.+)[.]ko$,\1,p' "$all_modules/modules.builtin" | tr - _)
 }

@@ -153,6 +153,11 @@ test_directories() {
   refused 'modules of another version' "modules are for 6.1.0-8, but the kernel image is $release" other
   fake_module override/lib/modules/6.1.0+/updates/ocfs2.ko 6.1.0+
   refused 'a replacement for another version' 'modules are for 6.1.0[+], but' good,override
+  pack_deb override "$PWD/override.deb"
+  refused 'the same in a package' 'modules are for 6.1.0[+], but' good,override.deb
+  fake_module "twice/lib/modules/$release/updates/ocfs2.ko" "$release" '' mine
+  fake_module "twice/lib/modules/$release/updates/dkms/ocfs2.ko" "$release"
+  refused 'two replacements of one module' 'both updates/dkms/ocfs2.ko and updates/ocfs2.ko' good,twice
   copy_as renamed && fake_module "$modules/kernel/fs/jbd2.ko" 6.1.0-7
   refused 'one module of another version' 'modules are for 6.1.0-7' renamed
   copy_as cut && truncate -s 100 "$modules/kernel/fs/jbd2.ko"
