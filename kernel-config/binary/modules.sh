@@ -67,7 +67,7 @@ link_all_modules() {
     name=${path##*/} name=${name%.ko*} name=${name//-/_}
     if [[ -z $name ]]; then continue; fi
     chosen=${module_paths[$name]:=$path}
-    if [[ $chosen != "$path" && $path != kernel/* && ${chosen%%/*} == "${path%%/*}" ]] && ! cmp -s "$all_modules"/{"$chosen","$path"}; then
+    if [[ $name =~ ^(ocfs2|gfs2|dlm|jbd2) && $chosen != "$path" && $path != kernel/* && ${chosen%%/*} == "${path%%/*}" ]] && ! cmp -s "$all_modules"/{"$chosen","$path"}; then
       refuse "both $chosen and $path replace the module $name: remove one"
     fi
   done < <(list_modules_by_priority)

@@ -82,12 +82,13 @@ bool always_reproduces(const Bug& bug, const CaseResult& result) {
   if (bug.reproduction_rate < 1 || !bug.bad_kernel.patches.empty() ||
       !split_storage_suffix(name).storage.empty())
     return false;
-  if (is_case_or_variant_of(name, bug.case_name)) return true;
-  // A pattern with wildcards names cases that may fail, and so does any pattern of a bug that the lab fixes.
-  return bug.is_unfixed && (std::ranges::count(bug.other_affected_case_patterns, name) > 0 ||
-                            std::ranges::any_of(bug.further_symptoms, [&](const FurtherSymptom& further) {
-                              return !further.retry && std::ranges::count(further.case_patterns, name) > 0;
-                            }));
+  if (!bug.is_unfixed) return name == bug.case_name;
+  // A pattern with wildcards names cases that may fail, not those that must.
+  return is_case_or_variant_of(name, bug.case_name) ||
+         std::ranges::count(bug.other_affected_case_patterns, name) > 0 ||
+         std::ranges::any_of(bug.further_symptoms, [&](const FurtherSymptom& further) {
+           return !further.retry && std::ranges::count(further.case_patterns, name) > 0;
+         });
 }
 
 }  // namespace o2lab

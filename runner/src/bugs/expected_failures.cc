@@ -222,8 +222,8 @@ std::string ExpectedFailures::known_race_in(const CaseResult& result, const fs::
 KernelBugs ExpectedFailures::bugs_of_nodes(const CaseResult& result) const {
   if (!bug_lookup_) return {};
   KernelBugs out = bug_lookup_(result.flavour);
-  // A pass of a mixed cluster does not show that a bug has gone from one of its kernels.
-  if (result.verdict == Verdict::pass) return result.kernels.empty() ? out : KernelBugs();
+  // Only the run's own kernel decides whether a pass is an error.
+  if (result.verdict == Verdict::pass) return out;
   for (const auto& [node, flavour] : result.kernels)
     for (Bug& bug : bug_lookup_(flavour).possible)
       if (std::ranges::count(out.possible, bug.id, &Bug::id) == 0) out.possible.push_back(std::move(bug));

@@ -16,7 +16,7 @@ namespace o2lab {
 namespace {
 
 bool all_fixes_are_required = false;
-std::set<std::string> required_fixes;
+std::optional<KernelBuild> reference_kernel;
 std::optional<KernelBuild> kernel_that_decides_steps;
 
 std::string source_field(const KernelBuild& kernel, const char* key) {
@@ -67,8 +67,8 @@ KernelBugs bugs_of_kernel(const KernelBuild& kernel, const std::vector<Bug>& bug
   // The purpose of a build without one fix is to show its bug.
   const auto omitted = kernel.info.value("without", std::set<std::string>());
   const auto may_lack_fix = [&](const Bug& bug) {
-    return !bug.fix_number.empty() && !all_fixes_are_required && !required_fixes.contains(bug.fix_number) &&
-           !omitted.contains(bug.fix_number) && !(out.is_recorded && is_newer_than_bug(kernel, bug));
+    return !bug.fix_number.empty() && !all_fixes_are_required && !omitted.contains(bug.fix_number) &&
+           !(out.is_recorded && is_newer_than_bug(kernel, bug));
   };
   for (const Bug& bug : bugs) {
     if (fixes.contains(bug.fix_number)) {
@@ -83,7 +83,13 @@ KernelBugs bugs_of_kernel(const KernelBuild& kernel, const std::vector<Bug>& bug
 
 KernelBugs bugs_of_kernel(const KernelBuild& kernel, const fs::path& repository) {
   static OnceCache<fs::path, std::vector<Bug>> bugs;
-  return bugs_of_kernel(kernel, bugs.get(repository, load_bugs_of_images));
+  const std::vector<Bug>& all = bugs.get(repository, load_bugs_of_images);
+  if (!reference_kernel || !reference_kernel->info.is_object()) return bugs_of_kernel(kernel, all);
+  // Only its version and its fixes show that the reference lacks a bug, not its configuration.
+  KernelBuild reference = *reference_kernel;
+  reference.dir = kernel.dir;
+  reference.info.erase("without");
+  return bugs_of_kernel(kernel, bugs_of_kernel(reference, all).possible);
 }
 
 std::vector<Bug> possible_bugs_of(Lab& lab) {
@@ -107,8 +113,8 @@ bool are_all_fixes_required() {
   return all_fixes_are_required;
 }
 
-void require_fixes_of(const KernelBuild& reference) {
-  required_fixes = fixes_in(reference);
+void require_fixes_of(std::optional<KernelBuild> reference) {
+  reference_kernel = std::move(reference);
 }
 
 void omit_steps_as_on(std::optional<KernelBuild> kernel) {

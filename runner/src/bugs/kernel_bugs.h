@@ -29,8 +29,8 @@ std::vector<Bug> possible_bugs_of(Lab& lab);
 /// fixes.
 void require_all_fixes(bool required = true);
 bool are_all_fixes_required();
-/// The same for the fixes that `reference` has, so that a kernel without one of them differs from it.
-void require_fixes_of(const KernelBuild& reference);
+/// Limits the bugs of cases/bugs to those that `reference` may have, so that any other bug is a difference.
+void require_fixes_of(std::optional<KernelBuild> reference);
 
 /// Makes possible_bugs_of() use this kernel instead of those of the nodes, also in workers that start later.
 /// Both sides of a comparison must run the same steps.

@@ -49,13 +49,18 @@ TEST(KernelBugs, StrictModeKeepsOnlyUnfixedBugs) {
 }
 
 TEST(KernelBugs, FixOfTheReferenceKernelIsRequired) {
-  KernelBuild reference;
-  reference.info["present_fixes"] = {"0001"};
-  require_fixes_of(reference);
-  EXPECT_FALSE(may_have(kFixed, "{}"));
-  reference.info.clear();
-  require_fixes_of(reference);
-  EXPECT_TRUE(may_have(kFixed, "{}"));
+  KernelBuild kernel, reference;
+  kernel.info["source"] = {{"kind", "tree"}, {"base", "7.3"}};
+  reference.info = {{"source", {{"kind", "tree"}, {"base", "6.12"}}}, {"present_fixes", {"0001"}}};
+  for (const char* id : {"append-lost", "deleted-file-keeps-space"}) {
+    const auto count = [&] {
+      return std::ranges::count(bugs_of_kernel(kernel, repository_root()).possible, id, &Bug::id);
+    };
+    require_fixes_of(reference);
+    EXPECT_EQ(count(), 0) << id;
+    require_fixes_of(std::nullopt);
+    EXPECT_EQ(count(), 1) << id;
+  }
 }
 
 TEST(KernelBugs, VersionsAndOptionsLimitABug) {
