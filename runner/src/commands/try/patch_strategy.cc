@@ -7,7 +7,6 @@
 #include "base/shell_words.h"
 #include "base/strings.h"
 #include "base/valid_text.h"
-#include "bugs/kernel_bugs.h"
 #include "caseapi/case_stacks.h"
 #include "cluster/requirements_text.h"
 #include "commands/try/patch_fuzzer.h"
@@ -72,11 +71,9 @@ const RegisteredCase& PatchStrategy::case_named(const std::string& test) const {
 void PatchStrategy::on_start(WorkerPool& pool) {
   const RunResult& result = pool.result();
   run_dir_ = pool.run_dir();
-  std::string run_key = fmt::format("{} {} {} {} {}", result.kernel.hash, result.image_hash, result.accel,
-                                    json_text(result.topology_values), are_all_fixes_required());
-  // The records of the known bugs decide which steps a case omits.
-  for (const Bug& bug : bugs_of_kernel(load_kernel(run_.repository, run_.flavour), run_.repository).possible)
-    run_key += fmt::format(" {:x}", std::hash<std::string>{}(read_file_or_empty(bug.toml_file)));
+  const std::string run_key =
+      fmt::format("{} {} {} {} {}", result.kernel.hash, result.image_hash, result.accel,
+                  json_text(result.topology_values), options_.known_bugs_hash);
   size_t cached = 0;
   for (const RegisteredCase* one : options_.cases) {
     if (options_.is_suite) break;

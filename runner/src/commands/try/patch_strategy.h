@@ -34,6 +34,7 @@ class PatchStrategy : public Strategy {
     bool is_suite = false;  ///< an external suite runs; its results are not cached, as its files may change
     std::vector<std::string> args_to_try_case = {};  ///< see args_to_try_case() in try_patch.h
     PatchFuzzer* fuzzer = nullptr;                   ///< runs on the same workers after the cases
+    size_t known_bugs_hash = 0;                      ///< of the records that decide which steps a case omits
   };
   struct Kernels {
     /// Returns the name of the kernel with the first `patches` patches. Throws ErrorKind::kernel if they do

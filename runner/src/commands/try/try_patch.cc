@@ -167,6 +167,10 @@ PatchTestResult try_patch(const TrySetup& setup, const std::vector<std::string>&
   answer.base_kernel_name = base_kernel_label(setup.base, base.info.value("flavour", "stock"));
   answer.linux_version = base.release.substr(0, base.release.find('+'));
   omit_steps_as_on(base);
+  std::string records;
+  for (const Bug& bug : bugs_of_kernel(base, run.repository).possible)
+    records += read_file_or_empty(bug.toml_file);
+  options.known_bugs_hash = std::hash<std::string>{}(records);
   answer.base_description = describe(base);
   const std::string fuzzed = setup.fuzz_time ? prepare_fuzzing(setup, answer.apply_result.paths) : "";
   const CasesToTry chosen = setup.cases(run, answer.apply_result.paths);
