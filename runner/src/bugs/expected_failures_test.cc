@@ -251,10 +251,10 @@ TEST(ExpectedFailures, PassOfAReproducerFailsOnlyOnARecordedKernel) {
 }
 
 TEST(ExpectedFailures, EachCaseThatAnUnfixedBugNamesMustFailOnARecordedKernel) {
-  Bug bug = bug_with("Fencing.Own", "it s.id");
+  Bug bug = bug_with("Failover.Own", "it s.id");
   bug.is_unfixed = true;
-  bug.other_affected_case_patterns = {"Fencing.Other", "Fencing.Some*"};
-  bug.further_symptoms = {{{"Fencing.Also"}}, {.case_patterns = {"Fencing.Race"}, .retry = true}};
+  bug.other_affected_case_patterns = {"Failover.Other", "Failover.Some*"};
+  bug.further_symptoms = {{{"Failover.Also"}}, {.case_patterns = {"Failover.Race"}, .retry = true}};
   const auto must_fail = [&](const char* name) {
     CaseResult one = result(Verdict::pass, name);
     knowing(bug, true).apply_to_result(one);
