@@ -4,22 +4,23 @@
 #include "base/error.h"
 #include "caseapi/case_stacks.h"
 #include "caseapi/setting_values.h"
-#include "caseapi/settings.h"
 #include "reproducer/reproducer_file.h"
 #include "suite/test_result.h"
 
 namespace o2lab {
 
+Args::Option add_setting_option(Args& args, std::vector<SettingValue>& values, const Setting& row) {
+  const auto add_value = [&row, &values](const std::string& text) {
+    values.push_back({row.name, text, row.option});
+    if (const std::string error = setting_error(values.back()); !error.empty())
+      throw Error(ErrorKind::input, error);
+  };
+  return args.add_repeated_callback(row.option, add_value, row.help);
+}
+
 void add_setting_options(Args& args, std::vector<SettingValue>& values, std::string_view except) {
-  for (const Setting& row : all_settings()) {
-    if (row.option == nullptr || row.option == except) continue;
-    const auto add_value = [&row, &values](const std::string& text) {
-      values.push_back({row.name, text, row.option});
-      if (const std::string error = setting_error(values.back()); !error.empty())
-        throw Error(ErrorKind::input, error);
-    };
-    args.add_repeated_callback(row.option, add_value, row.help).group("Set-up");
-  }
+  for (const Setting& row : all_settings())
+    if (row.option != nullptr && row.option != except) add_setting_option(args, values, row).group("Set-up");
 }
 
 void apply_setting_options(const std::vector<SettingValue>& values, const RegisteredCase& one) {

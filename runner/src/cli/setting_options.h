@@ -6,12 +6,15 @@
 #include <vector>
 
 #include "caseapi/case_spec.h"
+#include "caseapi/settings.h"
 #include "cli/args.h"
 #include "worker/run_options.h"
 
 namespace o2lab {
 
-/// Declares --nodes, --modules, …, but not the option `except`. Their validated values are added to `values`.
+/// Declares the option of one setting. Its validated values are added to `values`.
+Args::Option add_setting_option(Args& args, std::vector<SettingValue>& values, const Setting& row);
+/// Declares --nodes, --modules, …, but not the option `except`.
 void add_setting_options(Args& args, std::vector<SettingValue>& values, std::string_view except = {});
 
 /// Applies the options to a registered case. Throws ErrorKind::input if the case cannot follow one of them.

@@ -17,6 +17,7 @@
 #include "cli/prepare_run.h"
 #include "cli/run_arguments.h"
 #include "cli/selection.h"
+#include "cli/setting_options.h"
 #include "cli/suite.h"
 #include "commands/try/try_patch.h"
 #include "commands/try/watched_folder.h"
@@ -288,6 +289,9 @@ int try_command(Args& args) {
   args.add("--topology", options.run.topology, "As for `o2lab run`");
   add_host_options(args, options.run);
   add_suite_options(args, options);
+  add_setting_option(args, options.settings, *find_setting("Timeout"))
+      .needs(args.declared_option("--suite"))
+      .group("External suites");
   add_known_bugs_option(args);
   args.set_help_footer(
       "Exit code: 0 no difference or a fix, 1 regression, 2 does not apply or compile, 3 host error, 4 inconclusive.");
