@@ -456,7 +456,7 @@ run_and_signal() {
   mkdir -p "$tmp/slow-night/shard-0"
   echo '{"id": "1", "seed": 1, "shards": 1, "legs": [{"name": "lab-all", "kernel": "lab", "selection": "all", "topology": "",
     "kernels": {}, "image": "", "cases": []}]}' >"$tmp/slow-night/plan.json"
-  REPORTS=$tmp/reports REAL_O2LAB=$O2LAB O2LAB=$tmp/slow PATH=$tmp/slurm:$PATH "$@" >"$tmp/out" 2>&1 &
+  env REPORTS="$tmp/reports" REAL_O2LAB="$O2LAB" O2LAB="$tmp/slow" PATH="$tmp/slurm:$PATH" "$@" >"$tmp/out" 2>&1 &
   pid=$!
   until_true 10 test -e "$tmp/reports.begun" || true
   kill -s "$signal" "$pid" || true
