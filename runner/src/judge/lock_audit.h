@@ -17,7 +17,7 @@ inline constexpr const char* kEndlessRecovery = "endless recovery";
 struct LockProblem {
   std::string kind = {};  ///< such as "two masters"
   std::string detail = {};
-  auto operator<=>(const LockProblem&) const = default;
+  auto operator<=>(const LockProblem&) const = default;  // NOLINT(modernize-use-nullptr): a false positive
   std::string text() const { return kind + ": " + detail; }
 };
 

@@ -35,7 +35,7 @@ inline int32_t sequence_distance(uint32_t earlier, uint32_t later) {
 struct TcpStream {
   uint32_t source_address = 0, destination_address = 0;
   uint16_t source_port = 0, destination_port = 0;
-  auto operator<=>(const TcpStream&) const = default;
+  auto operator<=>(const TcpStream&) const = default;  // NOLINT(modernize-use-nullptr): a false positive
   TcpStream reversed() const { return {destination_address, source_address, destination_port, source_port}; }
 };
 

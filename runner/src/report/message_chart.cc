@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "report/message_chart.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <deque>
 #include <set>
@@ -137,7 +139,8 @@ std::vector<ChartRow> message_chart(const fs::path& capture, const CaseResult& r
   const auto center =
       death ? std::ranges::lower_bound(rows, to_ns(*death), {}, &ChartRow::at_ns) : rows.end();
   rows.erase(rows.begin(),
-             center - std::min<ptrdiff_t>(center - rows.begin(), death ? kChartRowsBeforeDeath : kChartRows));
+             center - std::min(center - rows.begin(),
+                               static_cast<ptrdiff_t>(death ? kChartRowsBeforeDeath : kChartRows)));
   if (rows.size() > kChartRows) {
     rows[kChartRows] = {rows[kChartRows].at_ns, 0, 0, "later messages are in network.pcapng"};
     rows.resize(kChartRows + 1);
