@@ -48,6 +48,16 @@ Finding violation_of(const XfstestRule& rule, const std::string& text, const std
           .of_data = &rule == &kOutputRule || &rule == &kFsckRule};
 }
 
+std::string comparable_output(std::string output) {
+  // `check` accepts the backquotes in the messages of old coreutils.
+  std::ranges::replace(output, '`', '\'');
+  // mkfs.ocfs2 -F prints this line whenever it overwrites a clustered volume.
+  const std::string mkfs_warning = "\nWARNING: Cluster check disabled.";
+  for (size_t at = 0; (at = output.find(mkfs_warning + "\n", at)) != std::string::npos;)
+    output.erase(at, mkfs_warning.size());
+  return output;
+}
+
 std::string first_difference(const std::string& golden, const std::string& output) {
   const std::vector<std::string> expected = split_lines(golden), seen = split_lines(output);
   const auto [in_expected, in_seen] = std::ranges::mismatch(expected, seen);
@@ -117,9 +127,7 @@ XfstestEvidence parse_xfstest_report(const std::vector<std::string>& lines) {
 
 std::vector<Finding> xfstest_findings(const XfstestEvidence& evidence) {
   std::vector<Finding> out;
-  // `check` accepts the backquotes in the messages of old coreutils.
-  std::string output = evidence.output;
-  std::ranges::replace(output, '`', '\'');
+  const std::string output = comparable_output(evidence.output);
   if (!evidence.golden_output)
     out.push_back(violation_of(kOutputRule, "the test has no golden output", ""));
   else if (output != *evidence.golden_output)

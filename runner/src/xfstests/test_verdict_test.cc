@@ -35,6 +35,13 @@ TEST(XfstestVerdict, PassNeedsEveryRule) {
   EXPECT_THAT(symptoms_of(damaged), ElementsAre(StartsWith("fsck:")));
 }
 
+TEST(XfstestVerdict, OnlyTheWarningOfMkfsIsIgnored) {
+  const std::string warning = "WARNING: Cluster check disabled.\n";
+  EXPECT_THAT(symptoms_of(evidence_of({"status 0", "end"}, "ok\n" + warning + warning)), IsEmpty());
+  EXPECT_THAT(symptoms_of(evidence_of({"status 0", "end"}, "ok\nWARNING: Cluster check disabled. Bad\n")),
+              ElementsAre(StartsWith("output:")));
+}
+
 TEST(XfstestVerdict, FurtherDamageIsAnotherSymptom) {
   const auto symptoms = [](const std::string& damage) {
     XfstestEvidence evidence = evidence_of({"status 0", "scratch", "end"});
