@@ -185,7 +185,8 @@ std::optional<TimePoint> first_declaration_of(const NodeAndTime& death, const Po
 }
 
 /// True if the disk log shows that no write of a dead node can have followed a recovery that this death
-/// caused: the node wrote nothing, or nothing after it was first declared down, or all nodes died together.
+/// caused: the node wrote nothing, or nothing after it was first declared down, or every other node died with
+/// it or first used the disk afterwards.
 bool has_no_late_write(const NodeAndTime& death, const std::vector<NodeAndTime>& deaths,
                        const std::map<int, PowerHistory>& histories, const std::vector<Event>& declarations,
                        const DiskRecord& record) {
@@ -204,8 +205,13 @@ bool has_no_late_write(const NodeAndTime& death, const std::vector<NodeAndTime>&
   std::set<int> died_together;
   for (const NodeAndTime& other : deaths)
     if (std::chrono::abs(other.at - death.at) <= kSimultaneous) died_together.insert(other.node);
+  // A node that mounts later writes its heartbeat block before it reads a journal.
+  const auto first_writes_later = [&](const auto& requests) {
+    const auto first = std::ranges::find_if(requests, &DiskRequest::changes_data);
+    return first != requests.end() && first->at > std::max(*last_write, death.at);
+  };
   return *last_write <= death.at + kSimultaneous && std::ranges::all_of(record, [&](const auto& path) {
-    return died_together.contains(path.first.first);
+    return died_together.contains(path.first.first) || first_writes_later(path.second);
   });
 }
 

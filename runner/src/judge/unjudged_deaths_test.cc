@@ -91,6 +91,18 @@ TEST_F(UnjudgedDeaths, PowerFailureOfAllNodesNeedsNoReplayLine) {
   EXPECT_EQ(audit_writes_after_fence(events, write_of_node2(60s), {}).outcome, Outcome::skip);
 }
 
+TEST_F(UnjudgedDeaths, SurvivorThatFirstWritesAfterTheDeathNeedsNoReplayLine) {
+  kill(2);
+  const auto outcome_with_first_write_at = [&](Duration at) {
+    DiskRecord record = write_of_node2(2s);
+    record[{1, 0}] = record[{2, 0}];
+    record[{1, 0}].front().at = TimePoint(at);
+    return audit_writes_after_fence(events, record, {}).outcome;
+  };
+  EXPECT_EQ(outcome_with_first_write_at(30s), Outcome::pass);
+  EXPECT_EQ(outcome_with_first_write_at(1s), Outcome::skip);
+}
+
 TEST_F(UnjudgedDeaths, DeathCannotBeJudgedWithoutACompleteTrace) {
   EXPECT_EQ(node_events_incomplete_reason(events), "");
   kill(2);
