@@ -99,10 +99,12 @@ void FuzzModel::apply(const FuzzCall& call, const FuzzCallResult& result) {
 }
 
 void FuzzModel::report(const FuzzFinding& finding) {
-  const std::string family = symptom_family(finding.symptom);
-  if (std::ranges::none_of(findings_,
-                           [&](const FuzzFinding& one) { return symptom_family(one.symptom) == family; }))
-    findings_.push_back(finding);
+  // A known bug may excuse the time that one kind of call has set, which must not hide the others.
+  const auto identity_of = [](const FuzzFinding& one) {
+    const size_t setters = one.symptom.ends_with("time") ? one.detail.rfind("(set by ") : std::string::npos;
+    return symptom_family(one.symptom) + (setters == std::string::npos ? "" : one.detail.substr(setters));
+  };
+  if (std::ranges::count(findings_, identity_of(finding), identity_of) == 0) findings_.push_back(finding);
 }
 
 void FuzzModel::report(const std::optional<FuzzFinding>& finding, ModelInode& inode) {
@@ -242,6 +244,14 @@ void FuzzModel::check_after_crash() {
       if (candidate.inode && finding) finding = candidate.inode->crash_mismatch(seen, unordered_unit_);
     InodePtr& inode = recovered_inodes_[seen.inode];
     if (!inode) inode = inodes_.emplace_back(std::make_shared<ModelInode>(seen));
+    // A survivor may still cache a time that never reached the disk.
+    for (const NameVersion& candidate : candidates) {
+      if (!candidate.inode) continue;
+      inode->mtime.setters.insert(candidate.inode->mtime.setters.begin(),
+                                  candidate.inode->mtime.setters.end());
+      inode->ctime.setters.insert(candidate.inode->ctime.setters.begin(),
+                                  candidate.inode->ctime.setters.end());
+    }
     names_.at(call_.file) = inode;
   }
   if (finding) report({finding->symptom + "-after-crash", text_of(call_) + ": " + finding->detail});

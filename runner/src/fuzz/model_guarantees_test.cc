@@ -48,6 +48,13 @@ TEST(FuzzModelGuarantees, AValidCloneMustSucceed) {
   EXPECT_EQ(symptom_of(two_trees + clone, EINVAL), "clone-fails-EINVAL");
 }
 
+TEST(FuzzModelGuarantees, AReflinkInheritsTheCallsThatSetTheMtime) {
+  ModelInode source;
+  source.touch(TimeChange::must, TimeChange::must, 1, "direct-write");
+  EXPECT_EQ(source.reflinked().mtime.setters, std::set<std::string>{"direct-write"});
+  EXPECT_TRUE(source.reflinked().ctime.setters.empty());
+}
+
 TEST(FuzzModelGuarantees, APartialDefragmentationAndAFewXattrsMustSucceed) {
   EXPECT_EQ(symptom_of("node1 defragment a length=9 partial=1", ENOSPC), "defragment-fails-ENOSPC");
   EXPECT_EQ(symptom_of("node1 defragment a length=9", ENOSPC), "");

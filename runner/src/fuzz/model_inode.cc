@@ -136,7 +136,9 @@ ModelInode::ModelInode(const ObservedFile& file)
 ModelInode ModelInode::reflinked() const {
   ModelInode out = *this;
   out.links = 1;
-  out.mtime = out.ctime = {};
+  // OCFS2 copies the mtime of the source, so the same calls have set it.
+  out.mtime = {.exact = std::nullopt, .setters = mtime.setters};
+  out.ctime = {};
   out.creator = 0;
   out.number_.reset();
   out.was_ever_locked = false;

@@ -112,6 +112,21 @@ TEST(FuzzModel, ACallThatMayKeepTheTimesDoesNotExcuseAnEarlierOne) {
   EXPECT_THAT(symptoms_of(program, Op::stat, set_value(6, 1)), ElementsAre("stale-ctime"));
 }
 
+TEST(FuzzModel, AWrongTimeHidesNeitherTheTimeOfAnotherCallNorAWrongListing) {
+  HostFuzzTarget target;
+  target.tamper = [](const FuzzOperation& call, FuzzCallResult& result) {
+    if (call.kind == Op::stat) result.values.at(5) = 1;
+    if (call.kind == Op::list_files) result.values.at(0) = 2;
+  };
+  std::vector<std::string> texts;
+  for (
+      const FuzzFinding& finding : FuzzRunner(target).run(parse_fuzz_program(
+          "volume ocfs2\nnode1 write a length=9 byte=1\nnode1 stat a\nnode1 truncate b size=9\nnode1 stat b\nnode1 unlink b")))
+    texts.push_back(finding.text());
+  for (const char* text : {"(set by write)", "(set by truncate)", "listing-repeats-entry"})
+    EXPECT_THAT(texts, testing::Contains(testing::HasSubstr(text)));
+}
+
 TEST(FuzzModel, CatchesWrongNamesAndLocks) {
   const std::string entries = "node1 add-entry index=0 count=2 stride=1\nnode2 list buffer=4096 to-end=1\n";
   EXPECT_THAT(symptoms_of(entries, Op::list, set_result(0, {0, -1})), ElementsAre("listing-misses-entry"));

@@ -49,11 +49,10 @@ FuzzReplay replay_fuzz_program(Lab& lab, const FuzzProgram& program) {
 
 bool excuse_known_wrong_time(Lab& lab, const FuzzProgram& program, const FuzzFinding& finding) {
   if (!finding.symptom.ends_with("time")) return false;
-  // The written programs keep clear of the bugs that no kernel has fixed.
-  std::vector<Bug> bugs = possible_bugs_of(lab);
-  std::erase_if(bugs, [](const Bug& bug) { return bug.is_unfixed; });
-  for (const KnownFuzzBug& known : known_fuzz_bugs_of(bugs)) {
-    if (!known.matches(program, finding)) continue;
+  for (const KnownFuzzBug& known : known_fuzz_bugs_of(possible_bugs_of(lab))) {
+    // A record that does not name the call that has set the time would excuse every wrong time of the
+    // program.
+    if (known.detail.empty() || !known.matches(program, finding)) continue;
     lab.record().note_known_bug(known.bug, bug_effect::kExcused);
     return true;
   }
