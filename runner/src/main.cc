@@ -88,7 +88,7 @@ constexpr CommandRow kCommands[] = {
     {"sweep", sweep_command, "Kill a node at each step of the cluster's protocols"},
     {"triage", triage_command, "Find kernel reports, fences and known bugs in the logs of a real cluster"},
     {"repro", repro_command,
-     "Reproduce a reported bug on a kernel that has it, or reproduce the failure in a bundle"},
+     "Reproduce a known bug, or the failure in a bundle; for the steps of a new report, use run"},
     {"new-case", new_case_command, "Create a case in C++ or bash from a working template"},
     {"new-bug", new_bug_command, "Create cases/bugs/ID from a template: bug.toml and case.cc"},
     heading("Examine results"),
