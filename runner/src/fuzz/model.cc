@@ -240,17 +240,18 @@ void FuzzModel::check_after_crash() {
   } else {
     const ObservedFile seen(result_->values);
     finding = {"unexpected-file", "the file exists although its removal was synced"};
-    for (const NameVersion& candidate : candidates)
-      if (candidate.inode && finding) finding = candidate.inode->crash_mismatch(seen, unordered_unit_);
+    InodePtr matching;
+    for (const NameVersion& candidate : candidates) {
+      if (!candidate.inode || !finding) continue;
+      finding = candidate.inode->crash_mismatch(seen, unordered_unit_);
+      if (!finding) matching = candidate.inode;
+    }
     InodePtr& inode = recovered_inodes_[seen.inode];
     if (!inode) inode = inodes_.emplace_back(std::make_shared<ModelInode>(seen));
     // A survivor may still cache a time that never reached the disk.
-    for (const NameVersion& candidate : candidates) {
-      if (!candidate.inode) continue;
-      inode->mtime.setters.insert(candidate.inode->mtime.setters.begin(),
-                                  candidate.inode->mtime.setters.end());
-      inode->ctime.setters.insert(candidate.inode->ctime.setters.begin(),
-                                  candidate.inode->ctime.setters.end());
+    if (matching) {
+      inode->mtime.setters.insert(matching->mtime.setters.begin(), matching->mtime.setters.end());
+      inode->ctime.setters.insert(matching->ctime.setters.begin(), matching->ctime.setters.end());
     }
     names_.at(call_.file) = inode;
   }
