@@ -94,6 +94,7 @@ lab-test:
 	test -z "$$KERNEL" && mkdir -p results/1/cases/A $$XDG_CACHE_HOME/o2lab/checkpoints
 	head -c 1500000 /dev/urandom >$$XDG_CACHE_HOME/o2lab/checkpoints/1
 	echo '{"verdict": "pass"}' >results/1/cases/A/verdict.json
+kernel:
 MAKE
 commit_project() { git -C "$project" add -A && git -C "$project" -c user.name=a -c user.email=a@example.org commit -qm commit; }
 git init -q "$project" && commit_project
