@@ -101,10 +101,25 @@ TEST(KnownFuzzBugs, WrongTimeBelongsToTheCallThatHadToSetIt) {
     seen.links = inode.links;
     seen.permissions = inode.permissions();
     return known.matches(parse_fuzz_program("volume ocfs2\nnode1 clone b source=a"),
-                         inode.file_mismatch(seen, 0).value());
+                         inode.time_mismatches(seen).at(0));
   };
   EXPECT_TRUE(is_known("punch", "clone"));
   EXPECT_FALSE(is_known("clone", "punch"));
+}
+
+TEST(KnownFuzzBugs, ReplacedFileDoesNotExcuseTheTimeOfTheRecoveredOne) {
+  ObservedFile seen(std::vector<int64_t>(8));
+  ModelInode earlier;
+  earlier.touch(TimeChange::must, TimeChange::must, 1000, "direct-write");
+  seen.links = earlier.links;
+  seen.permissions = earlier.permissions();
+  seen.inode = 17;
+  ASSERT_EQ(earlier.file_mismatch(seen, 0), std::nullopt);
+  ModelInode recovered(seen);
+  recovered.inherit_time_setters(earlier, 18);
+  EXPECT_FALSE(recovered.mtime.setters.contains("direct-write"));
+  recovered.inherit_time_setters(earlier, 17);
+  EXPECT_TRUE(recovered.mtime.setters.contains("direct-write"));
 }
 
 TEST(KnownFuzzBugs, MistakesAreRefusedWithTheirLine) {

@@ -101,7 +101,7 @@ void FuzzModel::apply(const FuzzCall& call, const FuzzCallResult& result) {
 void FuzzModel::report(const FuzzFinding& finding) {
   // A known bug may excuse the time that one kind of call has set, which must not hide the others.
   const auto identity_of = [](const FuzzFinding& one) {
-    const size_t setters = one.symptom.ends_with("time") ? one.detail.rfind("(set by ") : std::string::npos;
+    const size_t setters = one.is_wrong_time() ? one.detail.rfind("(set by ") : std::string::npos;
     return symptom_family(one.symptom) + (setters == std::string::npos ? "" : one.detail.substr(setters));
   };
   if (std::ranges::count(findings_, identity_of(finding), identity_of) == 0) findings_.push_back(finding);
@@ -202,7 +202,10 @@ void FuzzModel::apply_inspection() {
     return;
   }
   if (inode->links == 0) inode->nodes_aware_of_deletion.insert(call_.node);
-  if (succeeded(0)) report(inode->file_mismatch(ObservedFile(result_->values), call_.offset), *inode);
+  if (!succeeded(0)) return;
+  const ObservedFile seen(result_->values);
+  report(inode->file_mismatch(seen, call_.offset), *inode);
+  for (const FuzzFinding& finding : inode->time_mismatches(seen)) report(finding, *inode);
 }
 
 void FuzzModel::sync_node(int number) {
@@ -240,19 +243,15 @@ void FuzzModel::check_after_crash() {
   } else {
     const ObservedFile seen(result_->values);
     finding = {"unexpected-file", "the file exists although its removal was synced"};
-    InodePtr matching;
-    for (const NameVersion& candidate : candidates) {
-      if (!candidate.inode || !finding) continue;
-      finding = candidate.inode->crash_mismatch(seen, unordered_unit_);
-      if (!finding) matching = candidate.inode;
-    }
+    for (const NameVersion& candidate : candidates)
+      if (candidate.inode && finding) finding = candidate.inode->crash_mismatch(seen, unordered_unit_);
     InodePtr& inode = recovered_inodes_[seen.inode];
     if (!inode) inode = inodes_.emplace_back(std::make_shared<ModelInode>(seen));
-    // A survivor may still cache a time that never reached the disk.
-    if (matching) {
-      inode->mtime.setters.insert(matching->mtime.setters.begin(), matching->mtime.setters.end());
-      inode->ctime.setters.insert(matching->ctime.setters.begin(), matching->ctime.setters.end());
-    }
+    // A survivor may still cache a time that never reached the disk. If no candidate has these contents, each
+    // of them may be the recovered file.
+    for (const NameVersion& candidate : candidates)
+      if (candidate.inode && (finding || !candidate.inode->crash_mismatch(seen, unordered_unit_)))
+        inode->inherit_time_setters(*candidate.inode, seen.inode);
     names_.at(call_.file) = inode;
   }
   if (finding) report({finding->symptom + "-after-crash", text_of(call_) + ": " + finding->detail});

@@ -244,10 +244,21 @@ std::optional<FuzzFinding> ModelInode::file_mismatch(const ObservedFile& seen, i
   if (Mismatch found = permissions_mismatch(seen, permissions_)) return found;
   if (!number_) number_ = seen.inode;
   if (seen.inode != *number_) return wrong_value("wrong-inode", "the inode number", seen.inode, *number_);
-  if (!times_are_known || !data_is_known) return std::nullopt;
-  const Mismatch of_mtime = time_mismatch("mtime", seen.mtime, mtime);
-  const Mismatch of_ctime = time_mismatch("ctime", seen.ctime, ctime);
-  return of_mtime ? of_mtime : of_ctime;
+  return std::nullopt;
+}
+
+std::vector<FuzzFinding> ModelInode::time_mismatches(const ObservedFile& seen) {
+  std::vector<FuzzFinding> out;
+  if (!times_are_known || !data_is_known) return out;
+  if (const Mismatch found = time_mismatch("mtime", seen.mtime, mtime)) out.push_back(*found);
+  if (const Mismatch found = time_mismatch("ctime", seen.ctime, ctime)) out.push_back(*found);
+  return out;
+}
+
+void ModelInode::inherit_time_setters(const ModelInode& earlier, int64_t number) {
+  if (earlier.number_.value_or(number) != number) return;
+  mtime.setters.insert(earlier.mtime.setters.begin(), earlier.mtime.setters.end());
+  ctime.setters.insert(earlier.ctime.setters.begin(), earlier.ctime.setters.end());
 }
 
 std::vector<ByteRun> ModelInode::runs_in_synced_units(const std::vector<ByteRun>& runs, int64_t unit) const {

@@ -85,9 +85,14 @@ class ModelInode {
 
   /// `length` is the number of bytes that the call must have returned.
   std::optional<FuzzFinding> read_mismatch(const ObservedData& seen, int64_t length) const;
-  /// `read_limit` is the number of bytes at which "check" stops reading. Remembers the timestamps and the
-  /// inode number.
+  /// `read_limit` is the number of bytes at which "check" stops reading. Remembers the inode number.
   std::optional<FuzzFinding> file_mismatch(const ObservedFile& seen, int64_t read_limit);
+  /// Returns a finding for each wrong timestamp, because a known bug may excuse only one of them. Remembers
+  /// the timestamps.
+  std::vector<FuzzFinding> time_mismatches(const ObservedFile& seen);
+  /// Adds the calls that set the times of `earlier`, unless its inode number is known to differ from
+  /// `number`.
+  void inherit_time_setters(const ModelInode& earlier, int64_t number);
   /// With data=writeback, `unordered_unit` is the size of an allocation, and a unit with an unsynced change
   /// may contain anything. It is 0 otherwise.
   std::optional<FuzzFinding> crash_mismatch(const ObservedFile& seen, int64_t unordered_unit) const;

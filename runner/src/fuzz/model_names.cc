@@ -40,8 +40,7 @@ void FuzzModel::remove_link(ModelInode& inode) {
 
 void FuzzModel::check_listed_files() {
   // After an earlier finding other than a wrong time, the model's names may be wrong.
-  const auto is_wrong_time = [](const FuzzFinding& one) { return one.symptom.ends_with("time"); };
-  if (!succeeded(0) || !std::ranges::all_of(findings_, is_wrong_time)) return;
+  if (!succeeded(0) || !std::ranges::all_of(findings_, &FuzzFinding::is_wrong_time)) return;
   for (size_t file = 0; file < names_.size(); ++file)
     if (const int64_t count = result_->values.at(file), expected = names_[file] ? 1 : 0; count != expected)
       report({expected == 0 ? "listing-has-unknown-entry"

@@ -127,6 +127,13 @@ TEST(FuzzModel, AWrongTimeHidesNeitherTheTimeOfAnotherCallNorAWrongListing) {
     EXPECT_THAT(texts, testing::Contains(testing::HasSubstr(text)));
 }
 
+TEST(FuzzModel, AWrongMtimeDoesNotHideTheCtimeOfAnotherCall) {
+  const auto reset_both_times = [](FuzzCallResult& result) { result.values.at(5) = result.values.at(6) = 1; };
+  EXPECT_THAT(symptoms_of("node1 write a length=9 byte=1\nnode1 chmod a mode=384\nnode1 stat a\n", Op::stat,
+                          reset_both_times),
+              ElementsAre("stale-mtime", "stale-ctime"));
+}
+
 TEST(FuzzModel, CatchesWrongNamesAndLocks) {
   const std::string entries = "node1 add-entry index=0 count=2 stride=1\nnode2 list buffer=4096 to-end=1\n";
   EXPECT_THAT(symptoms_of(entries, Op::list, set_result(0, {0, -1})), ElementsAre("listing-misses-entry"));

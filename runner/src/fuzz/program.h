@@ -49,6 +49,7 @@ struct FuzzFinding {
   std::string origin = {};
 
   std::string text() const { return symptom + ": " + detail; }
+  bool is_wrong_time() const { return symptom.ends_with("-mtime") || symptom.ends_with("-ctime"); }
   bool operator==(const FuzzFinding&) const = default;
 };
 

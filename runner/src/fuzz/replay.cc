@@ -48,7 +48,7 @@ FuzzReplay replay_fuzz_program(Lab& lab, const FuzzProgram& program) {
 }
 
 bool excuse_known_wrong_time(Lab& lab, const FuzzProgram& program, const FuzzFinding& finding) {
-  if (!finding.symptom.ends_with("time")) return false;
+  if (!finding.is_wrong_time()) return false;
   for (const KnownFuzzBug& known : known_fuzz_bugs_of(possible_bugs_of(lab))) {
     // A record that does not name the call that has set the time would excuse every wrong time of the
     // program.

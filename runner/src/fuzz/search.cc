@@ -312,7 +312,7 @@ class FuzzSearch {
   std::optional<ShrunkFinding> shrink(FuzzSuspect& suspect, const FuzzProgram& program, Isolation isolation) {
     // A time that was not updated shows only if the kernel's clock has ticked, which is the less likely the
     // shorter the program gets.
-    const bool needs_tick = suspect.finding.symptom.ends_with("time");
+    const bool needs_tick = suspect.finding.is_wrong_time();
     const auto failing_attempt = [&](const FuzzProgram& candidate, Isolation where, int attempts) {
       for (int attempt = 0; attempt < attempts; ++attempt)
         if (reproduce(suspect, candidate, where, attempt)) return attempt;
