@@ -22,13 +22,6 @@ void require_programs_in_path() {
   if (!missing.empty()) fail(ErrorKind::environment, "{}: not found in PATH: run `make deps`", missing);
 }
 
-/// A chroot without systemd has no /etc/mtab, and fsck.ocfs2 then reports a healthy volume as damaged.
-void require_mtab() {
-  if (!fs::exists("/etc/mtab"))
-    fail(ErrorKind::environment,
-         "/etc/mtab is missing, and fsck.ocfs2 needs it: ln -s /proc/self/mounts /etc/mtab");
-}
-
 void require_free_space(const fs::path& dir) {
   const uint64_t free = free_bytes(dir);
   if (free < kMinFreeResultsBytes)
@@ -40,10 +33,16 @@ void require_free_space(const fs::path& dir) {
 
 }  // namespace
 
+std::string mtab_error() {
+  return fs::exists("/etc/mtab")
+             ? ""
+             : "/etc/mtab is missing, and fsck.ocfs2 needs it: ln -s /proc/self/mounts /etc/mtab";
+}
+
 void check_host_requirements(const fs::path& results) {
   require_programs_in_path();
   if (const std::string why = filter_load_error(); !why.empty()) fail(ErrorKind::environment, "{}", why);
-  require_mtab();
+  if (const std::string why = mtab_error(); !why.empty()) fail(ErrorKind::environment, "{}", why);
   require_free_space(results);
 }
 

@@ -16,6 +16,7 @@
 #include "kernel/builds.h"
 #include "kernel/node_builds.h"
 #include "vm/accel.h"
+#include "worker/preflight.h"
 
 namespace o2lab {
 
@@ -82,6 +83,8 @@ std::vector<HostCheckResult> check_host(const fs::path& root, const fs::path& re
   out.push_back(check_program_installed("qemu-system-x86_64", "qemu-system-x86"));
   out.push_back(check_nbdkit());
   out.push_back(check_program_installed("fsck.ocfs2", "ocfs2-tools"));
+  if (const std::string why = mtab_error(); !why.empty())
+    out.push_back({CheckLevel::bad, "mount table", why});
   HostCheckResult gfs2 = check_program_installed("fsck.gfs2", "gfs2-utils");
   if (gfs2.level == CheckLevel::bad)
     gfs2 = {CheckLevel::note, gfs2.checked_item, gfs2.text + "; only GFS2 cases need it"};
