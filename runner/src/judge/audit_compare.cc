@@ -7,6 +7,7 @@
 #include <set>
 #include <sstream>
 
+#include "base/count_text.h"
 #include "base/strings.h"
 #include "stack/o2cb.h"
 
@@ -187,7 +188,7 @@ NodeComparisonResult compare_membership_views(const std::map<int, std::string>& 
     views[node] = parse_membership_view(text);
     domains += views[node].domains.size();
   }
-  return {fmt::format("{} nodes, {} domain maps", views.size(), domains),
+  return {format_count_with_noun(views.size(), "node") + ", " + format_count_with_noun(domains, "domain map"),
           describe_membership_mismatches(views)};
 }
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <sstream>
 
+#include "base/count_text.h"
 #include "base/error.h"
 #include "base/lab_clock.h"
 #include "base/strings.h"
@@ -200,7 +201,7 @@ void audit_no_lock_resources_left(AuditResult& result, Cluster& cluster, WaitHub
                                                   stack_of(cluster.topology()).lockspaces_script);
         for (const auto& [node, text] : outputs)
           if (!text.empty()) remaining += fmt::format("node{}: domain and lock resources: {}", node, text);
-        result.looked_at = fmt::format("{} nodes", outputs.size());
+        result.looked_at = format_count_with_noun(outputs.size(), "node");
         return PredicateResult{remaining.empty(), remaining};
       },
       250ms, WaitHub::Ask::polled);

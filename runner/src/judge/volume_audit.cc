@@ -2,6 +2,7 @@
 // The audits fsck_clean and deleted_files_gone, which read the volumes from the host.
 #include <fmt/ranges.h>
 
+#include "base/count_text.h"
 #include "base/strings.h"
 #include "cluster/volume_disks.h"
 #include "judge/audit.h"
@@ -60,7 +61,7 @@ void report_damage_thrown_by(AuditContext& context, AuditResult& result, int vol
 }
 
 void fsck_after_crash(AuditContext& context, AuditResult& result, Deadline until) {
-  result.looked_at = fmt::format("{} volumes, as the crash left them", context.topology.volumes);
+  result.looked_at = format_count_with_noun(context.topology.volumes, "volume") + ", as the crash left them";
   for (int volume = 0; volume < context.topology.volumes; ++volume) {
     const VolumeImage image = volume_image(*context.cluster, volume);
     // A volume that the case has turned into an sbd disk has no file system to check. The case formats the
@@ -76,7 +77,7 @@ void fsck_after_crash(AuditContext& context, AuditResult& result, Deadline until
 
 void audit_fsck(AuditContext& context, AuditResult& result) {
   if (context.late_deadline) return fsck_after_crash(context, result, *context.late_deadline);
-  result.looked_at = fmt::format("{} volumes", context.topology.volumes);
+  result.looked_at = format_count_with_noun(context.topology.volumes, "volume");
   for (int volume = 0; volume < context.topology.volumes; ++volume) {
     const VolumeImage image = volume_image(*context.cluster, volume);
     VolumeCheckResult faults;
@@ -129,7 +130,8 @@ void audit_deleted_files(AuditContext& context, AuditResult& result) {
         result.findings.push_back("deleted files keep their space: " + faults.orphans);
     }
   }
-  result.looked_at = fmt::format("{} of {} volumes{}", file_system.orphan_location, judged, notes);
+  result.looked_at =
+      fmt::format("{} of {}{}", file_system.orphan_location, format_count_with_noun(judged, "volume"), notes);
   if (judged < context.topology.volumes) result.outcome = AuditResult::Outcome::skip;
 }
 

@@ -51,7 +51,8 @@ RunResult read_results(const fs::path& path) {
   std::error_code error;
   const fs::path file = fs::is_directory(path, error) ? path / "results.json" : path;
   if (!fs::exists(file, error))
-    fail(ErrorKind::input, "{}: no such file; give a run directory such as results/latest", file.native());
+    fail(ErrorKind::input, "{}: no such file; give a run directory{}", file.native(),
+         file.filename() == "latest" ? ", or run cases first" : " such as results/latest");
   try {
     const nlohmann::json in = parse_json(read_file(file));
     return in.get<RunResult>();

@@ -46,13 +46,18 @@ nlohmann::ordered_json all_heartbeat_writes(const fs::path& case_dir, int nodes,
   return out;
 }
 
-std::string last_bytes_of(const std::string& text, size_t bytes) {
-  if (text.size() <= bytes) return text;
-  const size_t line = text.find('\n', text.size() - bytes);
-  return line == std::string::npos ? std::string() : text.substr(line + 1);
-}
-
 }  // namespace
+
+std::string console_tail_of(const std::string& console) {
+  constexpr size_t kMaxBytes = 4000;
+  // The lab's own dump of the locks causes these lines, which a reader would take for a clue.
+  constexpr const char* kCausedByLockDump = "buggy .next function lockres_seq_next";
+  std::string text;
+  for (const std::string& line : split_lines(console))
+    if (!contains(line, kCausedByLockDump)) text += line + "\n";
+  if (text.size() > kMaxBytes) text.erase(0, text.find('\n', text.size() - kMaxBytes) + 1);
+  return text;
+}
 
 void collect_artefacts(const fs::path& run_dir, const fs::path& case_dir, int nodes,
                        const std::map<int, HeartbeatRegion>& regions, CaseResult& result) {
@@ -73,7 +78,7 @@ void collect_artefacts(const fs::path& run_dir, const fs::path& case_dir, int no
     list(stem + " Pacemaker", stem + ".pacemaker.log");
     list(stem + " corosync", stem + ".corosync.log");
     list(stem + " journal", stem + ".journal");
-    if (node == relevant_node && result.failed()) result.console_tail = last_bytes_of(console, 4000);
+    if (node == relevant_node && result.failed()) result.console_tail = console_tail_of(console);
   }
   if (!regions.empty()) {
     write_file(case_dir / "heartbeat.json",

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <mutex>
 
+#include "base/count_text.h"
 #include "base/strings.h"
 #include "stack/checkpoint_cleanup.h"
 #include "stack/checkpoint_key.h"
@@ -15,7 +16,8 @@ namespace {
 
 std::string describe_cluster(const ClusterPlan& plan, const CaseSpec& spec) {
   return fmt::format(
-      "{} nodes of {}, {}{}, kernel {}", plan.nodes, plan.topology.name, name_of(spec.ready),
+      "{} of {}, {}{}, kernel {}", format_count_with_noun(plan.nodes, "node"), plan.topology.name,
+      name_of(spec.ready),
       spec.ready == Ready::booted ? "" : fmt::format(", {} on {}", spec.file_system, effective_stack(spec)),
       plan.kernel->flavour);
 }

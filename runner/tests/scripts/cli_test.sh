@@ -170,6 +170,7 @@ refused 'run: a plan and a kernel' 2 'excludes' run --plan "$tmp/plan.json" --le
 sed 's/"schema": 1/"schema": 2/' "$tmp/plan.json" >"$tmp/later-plan.json"
 refused 'plan: an unknown schema' 2 'later-plan\.json: the plan file has format version 2, but this o2lab reads only version 1' plan --check "$tmp/later-plan.json"
 refused 'merge: no run' 2 'no such file; give a run directory' merge "$tmp"
+refused 'report: latest before the first run' 2 'or run cases first' report "$tmp/no-runs/latest"
 refused 'try: no patch named' 2 'give either patch files or --watch' try
 refused 'try: no such file' 2 'nope.eml: no such file or folder' try nope.eml
 refused 'try: nothing on standard input' 2 'standard input: no patch in it' try - </dev/null

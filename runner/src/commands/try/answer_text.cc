@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "base/count_text.h"
 #include "base/strings.h"
 #include "commands/try/fuzz_text.h"
 #include "commands/try/patch_answer.h"

@@ -7,10 +7,6 @@
 
 namespace o2lab {
 
-std::string format_count_with_noun(size_t count, const char* noun) {
-  return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
-}
-
 void SummaryText::add_quote(const std::string& text) {
   request_blank_line();
   add_indented_paragraph(text, max_entries_ > 0 ? 3 : 2);

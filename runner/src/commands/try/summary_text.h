@@ -6,9 +6,6 @@
 
 namespace o2lab {
 
-/// Returns a text such as "1 case" or "2 cases".
-std::string format_count_with_noun(size_t count, const char* noun);
-
 /// A mail whose lists have at most `max_entries` entries. If that is 0, quotes are shorter too.
 class SummaryText : public MailText {
  public:
