@@ -107,21 +107,6 @@ TEST(KnownFuzzBugs, WrongTimeBelongsToTheCallThatHadToSetIt) {
   EXPECT_FALSE(is_known("clone", "punch"));
 }
 
-TEST(KnownFuzzBugs, ReplacedFileDoesNotExcuseTheTimeOfTheRecoveredOne) {
-  ObservedFile seen(std::vector<int64_t>(8));
-  ModelInode earlier;
-  earlier.touch(TimeChange::must, TimeChange::must, 1000, "direct-write");
-  seen.links = earlier.links;
-  seen.permissions = earlier.permissions();
-  seen.inode = 17;
-  ASSERT_EQ(earlier.file_mismatch(seen, 0), std::nullopt);
-  ModelInode recovered(seen);
-  recovered.inherit_time_setters(earlier, 18);
-  EXPECT_FALSE(recovered.mtime.setters.contains("direct-write"));
-  recovered.inherit_time_setters(earlier, 17);
-  EXPECT_TRUE(recovered.mtime.setters.contains("direct-write"));
-}
-
 TEST(KnownFuzzBugs, MistakesAreRefusedWithTheirLine) {
   const TemporaryDir dir(fs::temp_directory_path());
   const auto error_of = [&](const std::string& keys) -> std::string {

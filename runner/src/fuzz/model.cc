@@ -229,9 +229,21 @@ void FuzzModel::crash() {
              .listing = survives ? state.listing : std::nullopt,
              .aio_targets = {}};
   }
+  crash_has_survivors_ = call_.kind == Op::kill;
   names_ = {};
   recovered_inodes_.clear();
   for (int file = 0; file < kFuzzFiles; ++file) names_to_recover_.insert(file);
+}
+
+std::vector<FuzzModel::InodePtr> FuzzModel::files_that_can_be(const ObservedFile& seen,
+                                                              const std::vector<NameVersion>& candidates) {
+  std::vector<InodePtr> all, with_this_number;
+  for (const NameVersion& candidate : candidates) {
+    if (!candidate.inode) continue;
+    all.push_back(candidate.inode);
+    if (candidate.inode->may_have_number(seen.inode)) with_this_number.push_back(candidate.inode);
+  }
+  return with_this_number.empty() ? all : with_this_number;
 }
 
 void FuzzModel::check_after_crash() {
@@ -242,16 +254,17 @@ void FuzzModel::check_after_crash() {
       finding = {"lost-file", "the synced file is gone"};
   } else {
     const ObservedFile seen(result_->values);
+    const std::vector<InodePtr> files = files_that_can_be(seen, candidates);
     finding = {"unexpected-file", "the file exists although its removal was synced"};
-    for (const NameVersion& candidate : candidates)
-      if (candidate.inode && finding) finding = candidate.inode->crash_mismatch(seen, unordered_unit_);
+    for (const InodePtr& file : files)
+      if (finding) finding = file->crash_mismatch(seen, unordered_unit_);
     InodePtr& inode = recovered_inodes_[seen.inode];
     if (!inode) inode = inodes_.emplace_back(std::make_shared<ModelInode>(seen));
-    // A survivor may still cache a time that never reached the disk. If no candidate has these contents, each
-    // of them may be the recovered file.
-    for (const NameVersion& candidate : candidates)
-      if (candidate.inode && (finding || !candidate.inode->crash_mismatch(seen, unordered_unit_)))
-        inode->inherit_time_setters(*candidate.inode, seen.inode);
+    // A survivor may still cache a time that never reached the disk. If no file has these contents, each of
+    // them may be the recovered one.
+    for (const InodePtr& file : files)
+      if (crash_has_survivors_ && (finding || !file->crash_mismatch(seen, unordered_unit_)))
+        inode->inherit_time_setters(*file);
     names_.at(call_.file) = inode;
   }
   if (finding) report({finding->symptom + "-after-crash", text_of(call_) + ": " + finding->detail});

@@ -70,6 +70,10 @@ class FuzzModel {
   void apply_inspection();
   void sync_node(int number);
   void crash();
+  /// Returns the candidates that may have the inode number of `seen`. If there are none, returns all
+  /// candidates, so that their comparison names the symptom.
+  static std::vector<InodePtr> files_that_can_be(const ObservedFile& seen,
+                                                 const std::vector<NameVersion>& candidates);
   void check_after_crash();
 
   // model_files.cc
@@ -132,6 +136,7 @@ class FuzzModel {
   bool tree_is_known_ = true;
   std::set<int> names_to_recover_;                ///< the names that were not checked since the last crash
   std::map<int64_t, InodePtr> recovered_inodes_;  ///< by inode number
+  bool crash_has_survivors_ = false;
 };
 
 }  // namespace o2lab

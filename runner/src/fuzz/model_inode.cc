@@ -125,7 +125,11 @@ ObservedFile::ObservedFile(const std::vector<int64_t>& values)
 }
 
 ModelInode::ModelInode(const ObservedFile& file)
-    : links(file.links), may_have_refcount_tree(true), permissions_(file.permissions), xattrs_(file.xattrs) {
+    : links(file.links),
+      may_have_refcount_tree(true),
+      number_(file.inode),
+      permissions_(file.permissions),
+      xattrs_(file.xattrs) {
   for (const ByteRun& run : file.data.runs) data_.write(run);
   data_is_known = data_.size() == file.size;
   may_have_stale_data = stale_data_in(file.data.runs).has_value();
@@ -255,8 +259,7 @@ std::vector<FuzzFinding> ModelInode::time_mismatches(const ObservedFile& seen) {
   return out;
 }
 
-void ModelInode::inherit_time_setters(const ModelInode& earlier, int64_t number) {
-  if (earlier.number_.value_or(number) != number) return;
+void ModelInode::inherit_time_setters(const ModelInode& earlier) {
   mtime.setters.insert(earlier.mtime.setters.begin(), earlier.mtime.setters.end());
   ctime.setters.insert(earlier.ctime.setters.begin(), earlier.ctime.setters.end());
 }
@@ -293,7 +296,11 @@ std::optional<FuzzFinding> ModelInode::crash_mismatch(const ObservedFile& seen,
   std::set<int64_t> ignored = unknown_xattrs_;
   ignored.insert(unsynced_xattrs_.begin(), unsynced_xattrs_.end());
   if (Mismatch found = xattrs_mismatch(seen, xattrs_, ignored)) return found;
-  return has_unsynced_permissions_ ? std::nullopt : permissions_mismatch(seen, permissions_);
+  if (!has_unsynced_permissions_)
+    if (Mismatch found = permissions_mismatch(seen, permissions_)) return found;
+  if (number_ && seen.inode != *number_)
+    return wrong_value("wrong-inode", "the inode number", seen.inode, *number_);
+  return std::nullopt;
 }
 
 }  // namespace o2lab

@@ -90,9 +90,9 @@ class ModelInode {
   /// Returns a finding for each wrong timestamp, because a known bug may excuse only one of them. Remembers
   /// the timestamps.
   std::vector<FuzzFinding> time_mismatches(const ObservedFile& seen);
-  /// Adds the calls that set the times of `earlier`, unless its inode number is known to differ from
-  /// `number`.
-  void inherit_time_setters(const ModelInode& earlier, int64_t number);
+  /// Adds the calls that set the times of `earlier`.
+  void inherit_time_setters(const ModelInode& earlier);
+  bool may_have_number(int64_t number) const { return number_.value_or(number) == number; }
   /// With data=writeback, `unordered_unit` is the size of an allocation, and a unit with an unsynced change
   /// may contain anything. It is 0 otherwise.
   std::optional<FuzzFinding> crash_mismatch(const ObservedFile& seen, int64_t unordered_unit) const;

@@ -129,7 +129,7 @@ TEST(FuzzModel, AWrongTimeHidesNeitherTheTimeOfAnotherCallNorAWrongListing) {
 
 TEST(FuzzModel, AWrongMtimeDoesNotHideTheCtimeOfAnotherCall) {
   const auto reset_both_times = [](FuzzCallResult& result) { result.values.at(5) = result.values.at(6) = 1; };
-  EXPECT_THAT(symptoms_of("node1 write a length=9 byte=1\nnode1 chmod a mode=384\nnode1 stat a\n", Op::stat,
+  EXPECT_THAT(symptoms_of("node1 write a length=9 byte=1\nnode1 chmod a mode=0600\nnode1 stat a\n", Op::stat,
                           reset_both_times),
               ElementsAre("stale-mtime", "stale-ctime"));
 }
@@ -222,6 +222,9 @@ TEST(FuzzModel, AnFsyncMakesTheNamesOfItsFileDurable) {
   EXPECT_EQ(first_symptom(replace + "node1 fsync a", set_contents({{10, 1}})), "wrong-data-after-crash");
   for (const char* no_promise : {"", "node1 fsync a data-only=1", "node2 fsync a", "node1 fsync s/c"})
     EXPECT_EQ(first_symptom(replace + no_promise, set_contents({{10, 1}})), "") << no_promise;
+  EXPECT_EQ(first_symptom(with_a + "node1 stat a\nnode1 rename a source=b", set_contents({{10, 1}})),
+            "wrong-data-after-crash")
+      << "the inode number rules out the replaced file";
   for (const char* call : {"rename", "link"}) {
     const std::string steps = std::string("node1 syncfs\nnode1 ") + call + " a source=b\nnode1 fsync a";
     EXPECT_EQ(first_symptom(steps, set_result(ENOENT)), "lost-file-after-crash") << call;
