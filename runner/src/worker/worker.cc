@@ -10,6 +10,7 @@
 
 #include "base/cpu_time.h"
 #include "base/every_second.h"
+#include "base/strings.h"
 #include "base/supervisor.h"
 #include "base/valid_text.h"
 #include "bugs/kernel_bugs.h"
@@ -115,9 +116,11 @@ void Worker::expectation_failed(const std::string& text, const char* file, int l
 }
 
 std::string Worker::progress_text() {
-  const std::string step = evidence_.record.step();
+  std::string step = evidence_.record.step();
   const std::string wait = lab_.hub().longest_wait();
-  return step + (step.empty() || wait.empty() ? "" : ", ") + (wait.empty() ? "" : "waits " + wait);
+  if (wait.empty()) return step;
+  // Many waits already name their step.
+  return (contains(wait, step) ? "" : step + ", ") + "waits " + wait;
 }
 
 void Worker::finish() {
