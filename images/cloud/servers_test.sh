@@ -113,7 +113,9 @@ use IO::Handle;
 STDOUT->autoflush;
 for (my $line = 1; !-e '/run/enough'; $line++) {
   my $log;
-  open($log, '>>', $ARGV[0]) && print($log "$line\n") && $log->flush && $log->sync && close($log) or exit 1;
+  # After an unmount, the path leads to the root file system, and a write there must not count as acknowledged.
+  open($log, '>>', $ARGV[0]) && (stat $log)[0] != (stat '/')[0] or exit 1;
+  print($log "$line\n") && $log->flush && $log->sync && close($log) or exit 1;
   print "$line\n";
   select(undef, undef, undef, 0.5);
 }
@@ -144,7 +146,7 @@ check_acked_writes() { # NODE, which reads the files
   for log in "$acked"/log.*; do
     count=$(wc -l <"$log")
     lines=$((lines + count))
-    script+="head -n $count /srv/shared/${log##*/} | cmp - <(seq $count) || exit 1
+    script+="head -n $count /srv/shared/${log##*/} | cmp - <(seq $count) || { echo ${log##*/} must have $count lines; exit 1; }
 "
   done
   on "$1" "bash -s" <<<"$script" || fail "acknowledged writes are gone"
