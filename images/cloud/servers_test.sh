@@ -142,7 +142,9 @@ ensure_writers() { # NODE...
 }
 
 check_acked_writes() { # NODE, which reads the files
-  local log count lines=0 script=
+  local node log count lines=0 script=
+  # A writer ends when it loses the volume, and its file is then complete.
+  for node in "${!writer[@]}"; do wait_for_more_writes "$node"; done
   for log in "$acked"/log.*; do
     count=$(wc -l <"$log")
     lines=$((lines + count))
