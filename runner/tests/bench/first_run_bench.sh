@@ -32,6 +32,7 @@ clean_up() {
 # Skipped cases get their verdict.json without running.
 has_verdict() { jq -en 'any(inputs; .verdict != "skip")' "$place"/clone/results/*/cases/*/verdict.json >/dev/null 2>&1; }
 
+# shellcheck disable=SC2317 # called by wait_while_make_runs
 has_started_cases() { compgen -G "$place/clone/results/*/cases/*" >/dev/null; }
 
 # QEMU is a child of libvirt, not of make, so the times of make's children would miss it.
