@@ -119,7 +119,7 @@ TEST_F(FaultyPath, ReportsWhenHeldRequestsFillQemusQueue) {
   for (unsigned i = 0; i < 16; ++i) commands.push_back(fmt::format("aio_write -P 7 {} 512", kMiB + i * 512));
   commands.insert(commands.end(), {"write -P 5 3M 512", "aio_flush"});
   Process behind = io_in_background(commands);
-  wait_for_writes(16);
+  wait_for_held_requests(*path_, 16);
   path_->clear(rule);
   EXPECT_TRUE(behind.wait(Deadline::in(kIoTimeout)));
   EXPECT_THAT(events(), ElementsAre("disk_fault_on", "disk_path_full", "disk_fault_off"));

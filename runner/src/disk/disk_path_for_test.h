@@ -81,6 +81,15 @@ class DiskPathTest : public testing::Test {
         },
         5ms);
   }
+  static void wait_for_held_requests(NbdkitDiskPath& path, size_t count) {
+    WaitHub().wait(
+        "held requests", Deadline::in(kIoTimeout),
+        [&] {
+          const size_t held = path.most_held_requests();
+          return PredicateResult{held >= count, fmt::format("{}", held)};
+        },
+        5ms);
+  }
 
   EventLog log_;
   const fs::path folder_ = make_runtime_dir();

@@ -322,12 +322,21 @@ bool NbdkitDiskPath::faulty() const {
   return !rules_.empty();
 }
 
+size_t NbdkitDiskPath::most_held_requests() {
+  const std::lock_guard lock(mutex_);
+  return query_most_held_requests();
+}
+
+size_t NbdkitDiskPath::query_most_held_requests() {
+  const std::string state = send_command("state");
+  const size_t at = state.find("most=");
+  return at == std::string::npos ? 0 : std::strtoul(state.c_str() + at + 5, nullptr, 10);
+}
+
 // Logs an event if a rule for only some requests has blocked as many as QEMU can have in flight. Requests
 // that do not match the rule then hang too, which is not intended.
 void NbdkitDiskPath::log_if_queue_full(const DiskRule& rule) {
-  const std::string state = send_command("state");
-  const size_t at = state.find("most=");
-  const auto max_held = at == std::string::npos ? 0 : std::strtoul(state.c_str() + at + 5, nullptr, 10);
+  const size_t max_held = query_most_held_requests();
   const bool for_all = rule.length == 0 && rule.reads && rule.writes;
   if (!for_all && max_held >= kHeldRequestsThatFillQueue)
     log_disk_event(event_type::kDiskRequestQueueFull, {{"held", max_held}});

@@ -84,6 +84,9 @@ class NbdkitDiskPath final : public DiskPath {
   bool alive() override;
   /// Returns nbdkit's pid, so that the process can be killed after a crash of the runner (base/leftovers.h).
   pid_t pid() const { return process_->pid(); }
+  /// Returns the largest number of requests that were held at once since the last rule was set. A request is
+  /// logged before it is held, so the log does not show this.
+  size_t most_held_requests();
 
   void hang() override;
   void release() override;
@@ -119,6 +122,7 @@ class NbdkitDiskPath final : public DiskPath {
   void clear_rule(int number);
   void set_on_off_fault(OnOffFault what, bool on, const DiskRule& rule, const EventType& event_on,
                         const EventType& event_off);
+  size_t query_most_held_requests();
   void log_if_queue_full(const DiskRule& rule);
   void log_disk_event(const EventType& type, nlohmann::json fields = nlohmann::json::object());
   std::string last_nbdkit_message() const;

@@ -147,7 +147,7 @@ TEST_F(TwoPaths, AHeldWriteIsLostThoughThePathIsHealedAtOnce) {
   for (int round = 1; round <= 20; ++round) {
     one_->hang();
     Process behind = io_in_background(*one_, {"write -P 7 1M 512"});
-    wait_for_writes(*one_, static_cast<size_t>(round));
+    wait_for_held_requests(*one_, 1);
     one_->discard_all_writes();
     one_->heal();
     EXPECT_TRUE(behind.wait(Deadline::in(kIoTimeout)));
