@@ -26,7 +26,8 @@ constexpr const char* kEntry =
     "[[expected]]\ncase = \"Fencing.*\"\nreason = \"loses a race\"\nlink = \"https://example.org/1\"\n";
 
 ExpectedFailures read(const std::string& text) {
-  const fs::path file = fs::path(testing::TempDir()) / "expected_failures_test.toml";
+  const TemporaryDir dir(testing::TempDir());
+  const fs::path file = dir.path() / "expected_failures_test.toml";
   write_file(file, text);
   return {file,
           {"Fencing.Hung", "Failover.Kill"},
@@ -372,7 +373,8 @@ TEST(ExpectedFailures, ErrorsNameFileAndLine) {
 }
 
 TEST(ExpectedFailures, ApplyToTestsOfAnExternalSuite) {
-  const fs::path file = fs::path(testing::TempDir()) / "expected_tests.toml";
+  const TemporaryDir dir(testing::TempDir());
+  const fs::path file = dir.path() / "expected_tests.toml";
   write_file(file,
              "[[expected]]\ncase = \"Suite.Demo/link/*\"\nverdict = \"EPERM\"\nreason = \"by design\"\n"
              "link = \"https://example.org/1\"\nexpires = 2026-12-31\n");

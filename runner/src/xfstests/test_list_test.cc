@@ -32,7 +32,7 @@ class XfstestsList : public testing::Test {
       names.push_back(test.name);
     return names;
   }
-  TemporaryDir dir_{fs::temp_directory_path() / "o2lab-xfstests-test"};
+  TemporaryDir dir_{testing::TempDir()};
 };
 
 TEST_F(XfstestsList, DefaultIsTheGroupAutoOfTheFileSystem) {

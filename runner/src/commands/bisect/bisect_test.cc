@@ -8,6 +8,7 @@
 
 #include "base/error.h"
 #include "base/paths.h"
+#include "base/temporary_dir.h"
 #include "commands/bisect/bisect_links.h"
 #include "commands/bisect/bisect_record.h"
 #include "commands/bisect/bisect_steps.h"
@@ -20,9 +21,7 @@ using testing::HasSubstr;
 
 class BisectStepsTest : public testing::Test {
  protected:
-  BisectStepsTest() : dir_(fs::path(testing::TempDir()) / "bisect_test") {
-    fs::remove_all(dir_);
-    fs::create_directories(dir_);
+  BisectStepsTest() {
     for (const char* name : {"0001-a.patch", "0002-b.patch", "0003-c.patch", "0004-d.patch"})
       write_file(dir_ / name, fmt::format("why\n---\n--- a/{0}\n+++ b/{0}\n@@ -1 +1 @@\n-a\n+b\n", name));
   }
@@ -30,7 +29,8 @@ class BisectStepsTest : public testing::Test {
     return BisectSteps::read(KernelBuilder(repository_root(), stop_), series, "lab");
   }
   BisectSteps read_steps() { return read(dir_); }
-  fs::path dir_;
+  const TemporaryDir temporary_{testing::TempDir()};
+  const fs::path dir_ = temporary_.path();
   StopFd stop_;
 };
 
