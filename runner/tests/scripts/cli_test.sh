@@ -420,7 +420,10 @@ check '--gtest_list_tests heeds --gtest_filter' test "$(grep -c '^  ' "$tmp/test
 lab run --gtest_list_tests 'Servers.*' >"$tmp/tests" 2>"$tmp/err"
 check 'a pattern that matches only nightly cases is reported' grep -q 'only nightly cases' "$tmp/err"
 check 'a pattern that matches only nightly cases selects them' grep -q '^Servers\.' "$tmp/tests"
-lab run --gtest_list_tests --selection lab-test 'Servers.*' >"$tmp/tests"
+lab run --gtest_list_tests 'Servers.*' 'Heartbeat.*' >"$tmp/tests" 2>"$tmp/err"
+check 'beside other patterns, it gets a warning' test "$(<"$tmp/err")" = \
+  'o2lab: warning: the selection lab-test has no case that matches Servers.*: add --selection all'
+lab run --gtest_list_tests --selection lab-test 'Servers.*' >"$tmp/tests" 2>"$tmp/err"
 check 'the selection smoke has all of its cases' test "$(lab run --gtest_list_tests --selection smoke | grep -c '^  ')" = 10
 check 'the selection smoke also limits the cases on another stack' test "$(lab list --selection smoke --stack dlm | wc -l)" -le 10
 check 'an explicit --selection lab-test still excludes nightly cases' test "$(grep -c '^  ' "$tmp/tests")" = 0

@@ -113,6 +113,18 @@ bool matches_only_nightly_cases(CaseChoice choice) {
   return !cases_selected_by(choice).empty();
 }
 
+/// Beside other patterns, such a pattern selects nothing, and the run would pass without its cases.
+void warn_of_patterns_for_nightly_cases(const CaseChoice& choice) {
+  CaseChoice one = choice;
+  for (const std::string& pattern : choice.patterns) {
+    one.patterns = {pattern};
+    if (matches_only_nightly_cases(one))
+      fmt::print(stderr,
+                 "o2lab: warning: the selection {} has no case that matches {}: add --selection all\n",
+                 choice.selection, pattern);
+  }
+}
+
 void warn_of_scripts_with_own_kernel(const RunArguments& options) {
   for (const RegisteredCase* one : cases_selected_by(options))
     if (is_case_file(one->spec.file) &&
@@ -138,6 +150,7 @@ static void select_cases_and_apply_defaults(RunArguments& options, Args& args) {
     options.selection = "all";
     fmt::print(stderr, "o2lab: the patterns match only nightly cases, so those are selected\n");
   }
+  if (selects_cases) warn_of_patterns_for_nightly_cases(options);
   if (selects_cases && options.against.empty() && args.declared_option("--kernel").was_given())
     warn_of_scripts_with_own_kernel(options);
   if (!options.plan.empty()) {
