@@ -25,9 +25,8 @@ node1 copy-range s/d source=a offset=16384 length=4096 from=8192
   if (avoid_known_bug(lab, "move-into-first-group"))
     std::erase_if(program.operations, [](const FuzzOperation& one) { return one.kind == Op::move_extents; });
   if (avoid_known_bug(lab, "clone-lockdep"))
-    std::erase_if(program.operations, [](const FuzzOperation& one) {
-      return one.kind >= Op::copy_range && one.kind <= Op::reflink;
-    });
+    for (const KnownFuzzBug& known : known_fuzz_bugs_of(possible_bugs_of(lab)))
+      if (known.bug == "clone-lockdep") program = known.without_trigger(program);
   LabFuzzTarget target(lab);
   FuzzRunner runner(target);
   for (const FuzzFinding& finding : runner.run_on_new_volume(program, true))

@@ -75,7 +75,7 @@ std::string symptom_family(const std::string& symptom) {
   if (symptom.starts_with("kernel-")) return symptom;
   if (symptom.starts_with("fsck-")) return "fsck-.*";
   if (symptom.ends_with("-hangs")) return ".*-hangs";
-  if (symptom.ends_with("-mtime") || symptom.ends_with("-ctime")) return "(stale|wrong)-[mc]time";
+  if (is_wrong_time_symptom(symptom)) return "(stale|wrong)-[mc]time";
   const size_t error = symptom.find("-fails-");
   return error == std::string::npos ? symptom : ".*" + symptom.substr(error);
 }

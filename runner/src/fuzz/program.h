@@ -39,6 +39,10 @@ struct FuzzProgram {
   bool operator==(const FuzzProgram&) const = default;
 };
 
+inline bool is_wrong_time_symptom(std::string_view symptom) {
+  return symptom.ends_with("-mtime") || symptom.ends_with("-ctime");
+}
+
 /// A difference between a file system and the model, or a failure of the kernel or of fsck.
 struct FuzzFinding {
   /// A name without run-specific values, such as "stale-data", "punch-fails-EINVAL" or "fsck-INODE_COUNT".
@@ -49,7 +53,7 @@ struct FuzzFinding {
   std::string origin = {};
 
   std::string text() const { return symptom + ": " + detail; }
-  bool is_wrong_time() const { return symptom.ends_with("-mtime") || symptom.ends_with("-ctime"); }
+  bool is_wrong_time() const { return is_wrong_time_symptom(symptom); }
   bool operator==(const FuzzFinding&) const = default;
 };
 
