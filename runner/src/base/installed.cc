@@ -87,9 +87,14 @@ std::string invoked_program_name() {
   return shell_line({called_as != nullptr && called_as[0] != '\0' ? called_as : program_invocation_name});
 }
 
+std::string kernel_name_for_users(std::string kernel) {
+  return kernel == "stock" || kernel.starts_with("stock@") ? kernel.replace(0, kernel.find('@'), "patched")
+                                                           : kernel;
+}
+
 std::string kernel_build_command(const std::string& kernel) {
   return (is_installed() ? invoked_program_name() + " build " : "make kernel KERNEL=") +
-         (kernel == "stock" ? "patched" : kernel);
+         kernel_name_for_users(kernel);
 }
 
 std::string image_build_command(const std::string& image) {

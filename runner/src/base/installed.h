@@ -33,6 +33,8 @@ std::string invoked_program_name();
 /// When o2lab starts another copy of itself, this environment variable passes on the name that the user
 /// typed.
 inline constexpr const char* kInvokedNameEnvVar = "O2LAB_CALLED_AS";
+/// Returns the name that the manual uses for a kernel: the flavour that is stored as "stock" is "patched".
+std::string kernel_name_for_users(std::string kernel);
 /// kernel_build_command() and image_build_command() return the command that a user types to build a kernel or
 /// a node image.
 std::string kernel_build_command(const std::string& kernel);

@@ -6,6 +6,7 @@
 
 #include <sstream>
 
+#include "base/count_text.h"
 #include "base/strings.h"
 #include "base/valid_text.h"
 #include "kernel/kernel_ref.h"
@@ -104,7 +105,7 @@ std::string indented_lines(const std::string& text) {
 
 std::string status_of(const FuzzBug& bug, const std::string& reference) {
   const size_t length = bug.shrunk.program.operations.size();
-  std::string out = fmt::format("{} operation{}", length, length == 1 ? "" : "s");
+  std::string out = format_count_with_noun(length, "operation");
   if (bug.is_confirmed)
     out += *bug.is_confirmed ? ", confirmed on new nodes" : ", did not fail again on new nodes";
   if (bug.fails_on_reference)

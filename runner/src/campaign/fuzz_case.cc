@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <map>
 
+#include "base/count_text.h"
 #include "bugs/kernel_bugs.h"
 #include "campaign/bug_folder.h"
 #include "judge/bug_effects.h"
@@ -118,8 +119,8 @@ void fuzz_in_case(Lab& lab, const FuzzCaseLimits& limits, FuzzSearchOptions opti
   for (const auto& [bug, count] : job.counters.hits) hits.push_back(fmt::format("{} ({})", bug, count));
   if (restarts > 0)
     lab.record().warn(
-        {fmt::format("known bugs have taken nodes down {} time{} in {} volumes; all recognised findings: {}",
-                     restarts, restarts == 1 ? "" : "s", job.counters.volumes, fmt::join(hits, ", "))});
+        {fmt::format("known bugs have taken nodes down {} in {} volumes; all recognised findings: {}",
+                     format_count_with_noun(restarts, "time"), job.counters.volumes, fmt::join(hits, ", "))});
   if (job.shrunk.empty() && job.counters.programs == 0)
     lab.record().fail(FailureClass::expectation,
                       fmt::format("no program has run, because of known bugs: {}", fmt::join(hits, ", ")));

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <thread>
 
+#include "base/count_text.h"
 #include "base/error.h"
 #include "base/installed.h"
 #include "base/parse_json.h"
@@ -232,8 +233,8 @@ std::string FuzzStrategy::counters_text() const {
   std::set<std::string> unshrunk;
   for (const FuzzSuspect& suspect : state_.suspects) unshrunk.insert(suspect.finding.symptom);
   if (!unshrunk.empty())
-    out += fmt::format("unshrunk  {} finding{}, which --resume shrinks: {}\n", state_.suspects.size(),
-                       state_.suspects.size() == 1 ? "" : "s", fmt::join(unshrunk, ", "));
+    out += fmt::format("unshrunk  {}, which --resume shrinks: {}\n",
+                       format_count_with_noun(state_.suspects.size(), "finding"), fmt::join(unshrunk, ", "));
   return out;
 }
 
@@ -249,9 +250,9 @@ std::string FuzzStrategy::summary() const {
 
 std::string FuzzStrategy::html_section() const {
   std::string out = fmt::format(
-      "<section><h2>Fuzzing: {} distinct finding{}</h2><p>Each case Fuzz.Search is a part of the search, and passes "
+      "<section><h2>Fuzzing: {}</h2><p>Each case Fuzz.Search is a part of the search, and passes "
       "whatever it finds. Each finding is then repeated on new nodes, as a case with its own name.</p><pre>{}</pre>",
-      state_.bugs.size(), state_.bugs.size() == 1 ? "" : "s", escape_html(counters_text()));
+      format_count_with_noun(state_.bugs.size(), "distinct finding"), escape_html(counters_text()));
   for (const FuzzBug& bug : state_.bugs) out += html_of_finding(bug, options_.reference_label);
   return out + "</section>";
 }

@@ -6,6 +6,7 @@
 #include <csignal>
 
 #include "base/clock_deadline.h"
+#include "base/count_text.h"
 #include "base/lab_clock.h"
 #include "base/signals.h"
 #include "caseapi/recovery_master.h"
@@ -17,8 +18,8 @@ namespace o2lab {
 namespace {
 
 std::string matches_text(const TriggerTable::Entry& entry) {
-  return fmt::format("{} matching {}{}", entry.matches, entry.fault.trigger.is_write() ? "write" : "message",
-                     entry.matches == 1 ? "" : "s");
+  return format_count_with_noun(entry.matches,
+                                entry.fault.trigger.is_write() ? "matching write" : "matching message");
 }
 
 std::string firing_text(const TriggerTable::Entry& entry) {

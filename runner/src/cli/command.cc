@@ -3,9 +3,9 @@
 
 #include <algorithm>
 #include <charconv>
-#include <cstring>
 #include <fstream>
 
+#include "base/installed.h"
 #include "base/leftovers.h"
 #include "base/shell_words.h"
 #include "base/signals.h"
@@ -130,7 +130,7 @@ void add_kernel_option(Args& args, std::string& kernel) {
   args.add(
           "--kernel", kernel,
           "Your kernel: a source tree, a built tree, .deb or .rpm files, or a directory with vmlinuz and modules. Debian's kernel: debian, or a version such as 7.3 or 6.1.0-18-amd64. With the lab's fixes and membership patches: patched, lab, debug, kasan or gcov; FLAVOUR@PART ends the series at that part, and FLAVOUR@none applies no patch")
-      .shows_default(kernel.starts_with("stock") ? "patched" + kernel.substr(std::strlen("stock")) : kernel)
+      .shows_default(kernel_name_for_users(kernel))
       .checked_by(kernel_option_error);
 }
 

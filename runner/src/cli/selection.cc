@@ -189,7 +189,7 @@ std::string permanent_skip_reason(const RunOptions& run_options, const CaseSpec&
   // The result of such a case would say nothing about the user's kernel.
   if (const KernelRef own(flavour); KernelRef(run_options.flavour).is_external() && own.is_flavour() &&
                                     !own.is_custom() && !is_case_file(spec.file))
-    return fmt::format("runs only with --kernel {}", flavour == "stock" ? "patched" : flavour);
+    return fmt::format("runs only with --kernel {}", kernel_name_for_users(flavour));
   return "";
 }
 

@@ -8,6 +8,7 @@
 #include <cmath>
 #include <ctime>
 
+#include "base/count_text.h"
 #include "judge/setup_failure.h"
 #include "stack/stack.h"
 
@@ -110,10 +111,10 @@ std::string ClusterSettings::setup() const {
 
 std::string ClusterSettings::text() const {
   if (!other_stack.empty())
-    return fmt::format("{}, {} node{}, {}", topology, nodes, nodes == 1 ? "" : "s", setup());
+    return fmt::format("{}, {}, {}", topology, format_count_with_noun(nodes, "node"), setup());
   return fmt::format(
-      "{}, {} node{}, {} mode, dead after {} samples of {} s, o2net idle {} s, keepalive {} s, reconnect {} s{}",
-      topology, nodes, nodes == 1 ? "" : "s", mode, dead_threshold, to_seconds(heartbeat_period),
+      "{}, {}, {} mode, dead after {} samples of {} s, o2net idle {} s, keepalive {} s, reconnect {} s{}",
+      topology, format_count_with_noun(nodes, "node"), mode, dead_threshold, to_seconds(heartbeat_period),
       to_seconds(idle_timeout), to_seconds(keepalive_delay), to_seconds(reconnect_delay),
       storage_note(*this));
 }

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <map>
 
+#include "base/count_text.h"
 #include "base/strings.h"
 #include "judge/finding_id.h"
 #include "judge/setup_failure.h"
@@ -22,19 +23,17 @@ namespace {
 /// A longer list would push the timeline of the first failure off the first screen.
 constexpr size_t kMaxFailuresListedOpenly = 4;
 
-std::string case_count_text(size_t n) {
-  return fmt::format("{} case{}", n, n == 1 ? "" : "s");
-}
-
 std::string verdict_counts_headline(const RunResult& run) {
   const VerdictCounts n = count_results(run.cases);
   const size_t ran = size_t(n.passed) + size_t(n.failed) + size_t(n.expected_failures);
   if (n.failed == 0 && !run.unfinished.empty()) return "The run did not finish";
   if (n.failed == 0 && !run.unmet.empty()) return "The run does not meet its conditions";
   if (ran == 0) return "Nothing ran";
-  if (n.failed == 0 && n.expected_failures > 0) return fmt::format("{} as expected", case_count_text(ran));
-  if (n.failed > 0) return fmt::format("{} of {} failed", n.failed, case_count_text(ran));
-  return ran == 1 ? "The only case passed" : fmt::format("All {} passed", case_count_text(ran));
+  if (n.failed == 0 && n.expected_failures > 0)
+    return fmt::format("{} as expected", format_count_with_noun(ran, "case"));
+  if (n.failed > 0) return fmt::format("{} of {} failed", n.failed, format_count_with_noun(ran, "case"));
+  return ran == 1 ? "The only case passed"
+                  : fmt::format("All {} passed", format_count_with_noun(ran, "case"));
 }
 
 /// Returns the start time in the form "2026-11-22 15:50:03 UTC".

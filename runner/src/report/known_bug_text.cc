@@ -5,6 +5,7 @@
 
 #include <set>
 
+#include "base/count_text.h"
 #include "judge/bug_effects.h"
 
 namespace o2lab {
@@ -22,8 +23,8 @@ std::string known_bugs_summary(const std::vector<CaseResult>& cases) {
   if (bugs.empty()) return "";
   std::vector<std::string> counts;
   for (const auto& [effect, ids] : bugs_by_effect) counts.push_back(fmt::format("{} {}", ids.size(), effect));
-  return fmt::format("{} known bug{} in {} case{}: {}", bugs.size(), bugs.size() == 1 ? "" : "s",
-                     names.size(), names.size() == 1 ? "" : "s", fmt::join(counts, ", "));
+  return fmt::format("{} in {}: {}", format_count_with_noun(bugs.size(), "known bug"),
+                     format_count_with_noun(names.size(), "case"), fmt::join(counts, ", "));
 }
 
 std::string gone_bugs_summary(const std::vector<CaseResult>& cases) {

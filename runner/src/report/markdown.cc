@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <map>
 
+#include "base/count_text.h"
 #include "report/known_bug_text.h"
 #include "report/legs.h"
 #include "report/outcome.h"
@@ -61,7 +62,7 @@ std::string markdown_summary(const RunResult& run) {
     if (one.verdict == Verdict::skip) ++skips_by_reason[markdown_code(one.reason())];
   }
   for (const auto& [reason, count] : skips_by_reason)
-    skipped.push_back(fmt::format("{} {}: {}", count, count == 1 ? "case" : "cases", reason));
+    skipped.push_back(fmt::format("{}: {}", format_count_with_noun(count, "case"), reason));
   const std::string omitted = omitted_cases_text(run);
   return fmt::format("## o2lab: {}{}\n", summary_line(count_results(run.cases)),
                      run.unfinished.empty() ? "" : "; the run did not finish") +

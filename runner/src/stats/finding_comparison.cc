@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "base/count_text.h"
+
 namespace o2lab {
 
 bool FindingTally::occurred_only_on(size_t side) const {
@@ -18,9 +20,9 @@ bool FindingTally::occurred_only_on(size_t side) const {
 std::string FindingTally::count_text(size_t side) const {
   std::vector<std::string> parts;
   if (const FailureRate& rate = rates_in_all_trials.at(side); rate.failed > 0)
-    parts.push_back(fmt::format("{} of {} run{}", rate.failed, rate.ran, rate.ran == 1 ? "" : "s"));
+    parts.push_back(fmt::format("{} of {}", rate.failed, format_count_with_noun(rate.ran, "run")));
   if (const int64_t count = counts_in_discarded_attempts.at(side); count > 0)
-    parts.push_back(fmt::format("{} retried attempt{}", count, count == 1 ? "" : "s"));
+    parts.push_back(format_count_with_noun(count, "retried attempt"));
   return fmt::format("{}", fmt::join(parts, ", "));
 }
 

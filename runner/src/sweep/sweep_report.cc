@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "base/count_text.h"
 #include "base/strings.h"
 #include "report/text.h"
 
@@ -31,7 +32,7 @@ std::vector<SweepPoint> points_of_scenario(const SweepState& state, const std::s
 
 std::string status_of_finding(const SweepState& state, const SweepFinding& finding) {
   const auto count = std::ranges::count(state.points, finding.name, &SweepPoint::cause);
-  return fmt::format("{} point{}, {}", count, count == 1 ? "" : "s",
+  return fmt::format("{}, {}", format_count_with_noun(count, "point"),
                      finding.repetition.empty() ? "not repeated yet" : finding.repetition);
 }
 
@@ -77,8 +78,8 @@ std::string sweep_summary(const SweepState& state) {
 
 std::string sweep_html(const SweepState& state) {
   std::string out = fmt::format(
-      "<section><h2>Sweep: {} distinct finding{}</h2><p>At each point, a node dies just before one of its messages or disk writes.</p>",
-      state.findings.size(), state.findings.size() == 1 ? "" : "s");
+      "<section><h2>Sweep: {}</h2><p>At each point, a node dies just before one of its messages or disk writes.</p>",
+      format_count_with_noun(state.findings.size(), "distinct finding"));
   for (const auto& entry : state.recorded_events)
     out += html_of_scenario(entry.first, points_of_scenario(state, entry.first));
   for (const SweepFinding& finding : state.findings)

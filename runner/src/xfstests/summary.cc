@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "base/count_text.h"
 #include "base/pattern.h"
 
 namespace o2lab {
@@ -92,7 +93,7 @@ class SummarySection {
 
   std::string text(const std::string& configuration) const {
     std::string out =
-        fmt::format("Configuration {}: {} {}\n", configuration, total_, total_ == 1 ? "test" : "tests");
+        fmt::format("Configuration {}: {}\n", configuration, format_count_with_noun(total_, "test"));
     out += fmt::format("  Fixed: {}\n", fixed_.size()) + wrapped_test_names(fixed_, "    ");
     out += fmt::format("  Broken: {}\n", broken_.size()) + one_per_line(broken_);
     out += optional_group("Unstable, with different outcomes in this run", unstable_);

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <map>
 
+#include "base/count_text.h"
 #include "help/help_formats.h"
 #include "report/subjects.h"
 
@@ -39,7 +40,7 @@ std::string case_list_table(const std::vector<ListedCase>& cases, size_t columns
   }
   for (const auto& [subject, rows] : rows_by_subject)
     out += rows_by_subject.size() == 1 ? rows : fmt::format("\n== {} ==\n{}", subject.title, rows);
-  return out + fmt::format("{} case{}\n", cases.size(), cases.size() == 1 ? "" : "s");
+  return out + format_count_with_noun(cases.size(), "case") + "\n";
 }
 
 }  // namespace o2lab

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "base/count_text.h"
 #include "base/strings.h"
 #include "report/markdown.h"
 #include "report/text.h"
@@ -42,8 +43,8 @@ std::string bisection_text(const CulpritSearch& search) {
   }
   return commits == 0 && unbuildable.empty()
              ? ""
-             : fmt::format("{} run{} on {} commit{}{}", runs, runs == 1 ? "" : "s", commits,
-                           commits == 1 ? "" : "s", unbuildable);
+             : fmt::format("{} on {}{}", format_count_with_noun(runs, "run"),
+                           format_count_with_noun(commits, "commit"), unbuildable);
 }
 
 std::vector<std::string> overview_row(const NightSummary& summary, const std::string& name) {

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "base/count_text.h"
 #include "commands/nightly/nightly_report_text.h"
 #include "report/html_style.h"
 #include "report/text.h"
@@ -263,8 +264,8 @@ std::string header_html(const NightlyReport& nightly) {
     size_t passing = 0;
     for (const NightlyCase& one : nightly.cases)
       passing += one.status != CaseStatus::no_verdict && one.latest_failure_rate.failed == 0 ? 1 : 0;
-    out += fmt::format("<p class=\"soft\">{} of {} cases passed in {} run{}, started {} UTC</p>", passing,
-                       nightly.cases.size(), nightly.runs.size(), nightly.runs.size() == 1 ? "" : "s",
+    out += fmt::format("<p class=\"soft\">{} of {} cases passed in {}, started {} UTC</p>", passing,
+                       nightly.cases.size(), format_count_with_noun(nightly.runs.size(), "run"),
                        escape_html(from == to ? from : from + " to " + to));
   }
   for (const std::string& id : nightly.unfinished_run_ids)

@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
+#include "base/count_text.h"
 #include "base/valid_text.h"
 #include "cli/last_durations.h"
 #include "run/admission.h"
@@ -36,9 +37,9 @@ std::vector<std::string> cost_lines(std::vector<CostComparison> costs, const std
     return std::min(cost.runs, cost.base_runs) >= kMinRunsForCostTimings;
   });
   if (out.empty())
-    out.push_back(fmt::format("No {} has grown on {} in {} case{} that passed on both kernels",
-                              timings_judged ? "cost" : "count per operation", kernel, compared_cases.size(),
-                              compared_cases.size() == 1 ? "" : "s"));
+    out.push_back(fmt::format("No {} has grown on {} in {} that passed on both kernels",
+                              timings_judged ? "cost" : "count per operation", kernel,
+                              format_count_with_noun(compared_cases.size(), "case")));
   if (!timings_judged)
     out.push_back(fmt::format("Comparing the timings takes {0} passed runs on each kernel: --repeat {0}",
                               kMinRunsForCostTimings));
