@@ -2,6 +2,8 @@
 // Generates the manual page o2lab(1); see help_formats.h.
 #include <fmt/format.h>
 
+#include <utility>
+
 #include "base/version.h"
 #include "help/help_formats.h"
 

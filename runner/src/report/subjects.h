@@ -10,7 +10,7 @@ namespace o2lab {
 struct CaseSubject {
   size_t rank = 0;  ///< lists show the subjects in ascending rank
   std::string title;
-  auto operator<=>(const CaseSubject&) const = default;
+  auto operator<=>(const CaseSubject&) const = default;  // NOLINT(modernize-use-nullptr): a false positive
 };
 
 /// The start of the suite's name decides. A suite that matches no subject is a subject itself, and ranks

@@ -85,7 +85,8 @@ fs::path pack_directory(const fs::path& dir, const fs::path& staging, const char
                         const std::vector<std::string>& mkfs_options, const StopFd& stop) {
   const fs::path program = find_program("mkfs.erofs");
   if (program.empty()) fail(ErrorKind::environment, "mkfs.erofs is missing: apt-get install erofs-utils");
-  const fs::path image = staging / "suite.erofs", log = staging / "mkfs.log";
+  fs::path image = staging / "suite.erofs";
+  const fs::path log = staging / "mkfs.log";
   std::vector<std::string> command{program.native(), "--quiet", "--all-root", "-x-1"};
   command.insert(command.end(), mkfs_options.begin(), mkfs_options.end());
   command.insert(command.end(), {image.native(), dir.native()});

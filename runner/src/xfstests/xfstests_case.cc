@@ -207,7 +207,7 @@ std::string title_of_xfstest(const std::string& source, const std::string& name)
   for (const std::string& line : split_lines(source)) {
     if (!line.starts_with('#')) break;
     const std::string text = trimmed(line, "# \t");
-    if (is_after_number && !text.empty()) return name + ": " + text;
+    if (is_after_number && !text.empty()) return fmt::format("{}: {}", name, text);
     is_after_number |= contains(text, "QA") && contains(text, number);
   }
   return name + " passes";

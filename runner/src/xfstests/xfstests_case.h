@@ -14,7 +14,7 @@ inline constexpr const char* kXfstestsSuite = "Xfstests";
 /// The two parts of the name of a case, such as o2cb and generic/420.
 struct XfstestName {
   std::string configuration, test;
-  auto operator<=>(const XfstestName&) const = default;
+  auto operator<=>(const XfstestName&) const = default;  // NOLINT(modernize-use-nullptr): a false positive
 };
 /// Splits CaseSpec::name or CaseResult::name.
 XfstestName split_xfstest_name(const std::string& name);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "commands/nightly/night_builds.h"
 
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
