@@ -182,36 +182,43 @@ class CallScript {
          node <= last; ++node) {
       if (node != batch_node_ || retries) flush();
       batch_node_ = node;
-      if (retries) wait_for_expected(call);
-      batch_.push_back(call);
+      if (retries)
+        judge(call, wait_for_expected(call));
+      else
+        batch_.push_back(call);
       // Later lines need the captured values.
       if (contains(joined(call.expected), "=>")) flush();
     }
   }
 
-  /// Returns at the time limit too. The call is then made once more, and judged.
-  void wait_for_expected(const Call& call) {
+  /// Returns the last result, also at the time limit. A further call could miss a state that does not last.
+  std::string wait_for_expected(const Call& call) {
+    std::string result;
     const TimePoint give_up_at = Clock::now() + 60s;
     lab_.hub().wait(
         call.text, Deadline::at(give_up_at + kBatchLimit),
         [&] {
-          const std::string result = execute({call}).at(0);
+          result = execute({call}).at(0);
           return PredicateResult{
               CallResult(result).unmet(call.expected, variables_).empty() || Clock::now() > give_up_at,
               result};
         },
         500ms, WaitHub::Ask::polled);
+    return result;
+  }
+
+  void judge(const Call& call, const std::string& result) {
+    if (const auto unmet = CallResult(result).unmet(call.expected, variables_); !unmet.empty())
+      lab_.fail_with_data_corruption(fmt::format("{}:{}: {}: node{} {}: expected {}, got: {}", file_,
+                                                 call.line + 1, step_, batch_node_, call.text, joined(unmet),
+                                                 shorten(result, 300)));
   }
 
   void flush() {
     const std::vector<Call> batch = std::exchange(batch_, {});
     if (batch.empty()) return;
     const std::vector<std::string> results = execute(batch);
-    for (size_t i = 0; i < batch.size(); ++i)
-      if (const auto unmet = CallResult(results[i]).unmet(batch[i].expected, variables_); !unmet.empty())
-        lab_.fail_with_data_corruption(fmt::format("{}:{}: {}: node{} {}: expected {}, got: {}", file_,
-                                                   batch[i].line + 1, step_, batch_node_, batch[i].text,
-                                                   joined(unmet), shorten(results[i], 300)));
+    for (size_t i = 0; i < batch.size(); ++i) judge(batch[i], results[i]);
   }
 
   std::vector<std::string> execute(const std::vector<Call>& batch) {
