@@ -113,7 +113,8 @@ bool matches_only_nightly_cases(CaseChoice choice) {
   return !cases_selected_by(choice).empty();
 }
 
-/// Beside other patterns, such a pattern selects nothing, and the run would pass without its cases.
+/// Beside other patterns, a pattern that matches only nightly cases selects nothing, and the run would pass
+/// without those cases.
 void warn_of_patterns_for_nightly_cases(const CaseChoice& choice) {
   CaseChoice one = choice;
   for (const std::string& pattern : choice.patterns) {
