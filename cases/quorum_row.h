@@ -10,11 +10,12 @@
 #include <map>
 
 #include "caseapi/lab.h"
+#include "model/quorum_rule.h"
 
 namespace o2lab {
 
-/// The expected quorum decision of each node, as returned by stays(), stays_with_lowest(), fences() or
-/// fences_without_lowest(). A node without an entry must make no decision.
+/// The expected quorum decision of each node, as returned by verdicts_after_cuts(). A node without an entry
+/// must make no decision.
 using Verdicts = std::map<int, std::string>;
 
 /// Describes the decision of a node that stays up, with connections to `connected` of `heartbeating` nodes
@@ -35,6 +36,37 @@ inline std::string fences(int connected, int heartbeating) {
 /// number.
 inline std::string fences_without_lowest(int connected, int heartbeating, int lowest) {
   return fmt::format("fences with {} of {}, {} not among them", connected, heartbeating, lowest);
+}
+
+inline std::string verdict_of(const QuorumDecision& decision) {
+  const auto [is_fenced, connected, heartbeating, lowest] = decision;
+  if (decision.is_tie())
+    return (is_fenced ? fences_without_lowest : stays_with_lowest)(connected, heartbeating, lowest);
+  return (is_fenced ? fences : stays)(connected, heartbeating);
+}
+
+/// Returns the decisions of the `heartbeating` nodes if the two sides of each cut have lost their
+/// connections.
+inline Verdicts verdicts_after_cuts(const NodeSet& heartbeating,
+                                    const std::vector<std::pair<NodeSet, NodeSet>>& cuts) {
+  Verdicts out;
+  for (const int node : heartbeating) {
+    NodeSet connected = heartbeating;
+    for (const auto& [one, other] : cuts)
+      for (const int peer : heartbeating)
+        if ((one.contains(node) && other.contains(peer)) || (other.contains(node) && one.contains(peer)))
+          connected.erase(peer);
+    connected.insert(node);
+    if (connected != heartbeating) out[node] = verdict_of(decide_quorum(node, heartbeating, connected));
+  }
+  return out;
+}
+
+/// Returns the decisions if the heartbeating nodes are split into two sides.
+inline Verdicts verdicts_after_split(const NodeSet& one, const NodeSet& other) {
+  NodeSet all = one;
+  all.insert(other.begin(), other.end());
+  return verdicts_after_cuts(all, {{one, other}});
 }
 
 /// Returns the decision that a console line reports. Unlike the tracepoint, the console also shows the

@@ -130,9 +130,9 @@ function(o2lab_together list)
   list(TRANSFORM units REPLACE "(.+)" "${CMAKE_BINARY_DIR}/together/\\1.cc")
   set(${list} ${units} ${alone} PARENT_SCOPE)
 endfunction()
-# What goes by frame, disk request or console line: optimized.
+# What goes by frame, disk request, console line or simulated event: optimized.
 set(BUSY ${SOURCES})
-list(FILTER BUSY INCLUDE REGEX "/src/(base|net|disk|console|triage)/")
+list(FILTER BUSY INCLUDE REGEX "/src/(base|net|disk|console|triage|model)/")
 list(REMOVE_ITEM SOURCES ${BUSY})
 o2lab_together(BUSY)
 o2lab_together(SOURCES)

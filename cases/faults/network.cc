@@ -72,7 +72,7 @@ LAB_CASE(
 LAB_CASE(
     Network, DelayPastTheDecisionIsALostLink, OnStack("o2cb"), Until(Ready::heartbeat), Nightly(),
     Guards("a node whose frames are delayed past the quorum deadline fences itself, and the others stay")) {
-  QuorumExpectation quorum(lab, {{1, stays(2, 3)}, {2, stays(2, 3)}, {3, fences(1, 3)}});
+  QuorumExpectation quorum(lab, verdicts_after_split({3}, {1, 2}));
   const Undo slow =
       lab.degrade_both_ways({3}, {1, 2}, {.delay = 2 * lab.topology().quorum_decision_latest()});
   quorum.verify();
@@ -120,8 +120,7 @@ LAB_CASE(
     Network, LowestThatIsNotHeardStays, OnStack("o2cb"), Nodes(2), Until(Ready::heartbeat), Nightly(),
     Guards(
         "when frames from node 1 to node 2 are dropped but the other direction works, node 2 fences itself")) {
-  QuorumExpectation quorum(lab, {{1, stays_with_lowest(1, 2, 1)}, {2, fences_without_lowest(1, 2, 1)}},
-                           lab.topology().keepalive_delay);
+  QuorumExpectation quorum(lab, verdicts_after_split({1}, {2}), lab.topology().keepalive_delay);
   const Undo one_way_cut = lab.cut_one_way({1}, {2});
   quorum.verify();
 }
@@ -130,8 +129,7 @@ LAB_CASE(
     Network, RingOneWayLosesEverybody, OnStack("o2cb"), Nightly(), Until(Ready::heartbeat),
     Guards(
         "three nodes that each receive frames from only one other node have no working link, and all fence themselves")) {
-  QuorumExpectation quorum(lab, {{1, fences(1, 3)}, {2, fences(1, 3)}, {3, fences(1, 3)}},
-                           lab.topology().keepalive_delay);
+  QuorumExpectation quorum(lab, verdicts_after_split({1, 2, 3}, {1, 2, 3}), lab.topology().keepalive_delay);
   const Undo ring = lab.degrade_links({{2, 1}, {3, 2}, {1, 3}}, {.drop = true});
   quorum.verify();
 }
@@ -142,7 +140,7 @@ LAB_CASE(
         "when two of three nodes lose only each other, no node fences itself, and blocked work resumes once the link heals")) {
   SharedWork work(lab);
   work.wait_for(3, 60s);
-  QuorumExpectation quorum(lab, {{1, stays(2, 3)}, {3, stays(2, 3)}});
+  QuorumExpectation quorum(lab, verdicts_after_cuts({1, 2, 3}, {{{1}, {3}}}));
   Undo cut = lab.cut({1}, {3});
   quorum.verify();
   cut.now();
@@ -157,7 +155,7 @@ LAB_CASE(
 
 LAB_CASE(Network, HealedLinkLeavesNoDecisionBehind, Until(Ready::heartbeat), Nightly(), FromPart("01"),
          Guards("after a long silence of one link, no quorum decision is made when a node leaves later")) {
-  QuorumExpectation silent(lab, {{1, stays(2, 3)}, {3, stays(2, 3)}});
+  QuorumExpectation silent(lab, verdicts_after_cuts({1, 2, 3}, {{{1}, {3}}}));
   Undo cut = lab.cut({1}, {3});
   silent.verify();
   lab.let_pass("wait until the silent link is reported as idle again",
@@ -212,7 +210,7 @@ LAB_CASE(
     flaps.expect_undecided();
   }
   lab.step("cut the links permanently");
-  QuorumExpectation quorum(lab, {{1, stays(2, 3)}, {2, stays(2, 3)}, {3, fences(1, 3)}});
+  QuorumExpectation quorum(lab, verdicts_after_split({3}, {1, 2}));
   const Undo cut = lab.cut({3}, {1, 2});
   quorum.verify();
 }
@@ -221,7 +219,7 @@ LAB_CASE(
     Network, LineTooSlowForAKeepaliveIsLost, OnStack("o2cb"), Until(Ready::heartbeat), Nightly(),
     Guards(
         "a node whose links are too slow to deliver a keepalive before the quorum deadline fences itself")) {
-  QuorumExpectation quorum(lab, {{1, stays(2, 3)}, {2, stays(2, 3)}, {3, fences(1, 3)}});
+  QuorumExpectation quorum(lab, verdicts_after_split({3}, {1, 2}));
   // The rate, in bytes per second, is derived from the shortest Ethernet frame that carries an o2net
   // keepalive, which has 78 bytes.
   const double rate = 78 / to_seconds(2 * lab.topology().quorum_decision_latest());
@@ -254,7 +252,7 @@ LAB_CASE(
     Network, O2netPortCutAloneFences, OnStack("o2cb"), Until(Ready::heartbeat),
     Guards(
         "a node whose o2net port is blocked fences itself even though ping and other TCP traffic get through")) {
-  QuorumExpectation quorum(lab, {{1, stays(2, 3)}, {2, stays(2, 3)}, {3, fences(1, 3)}});
+  QuorumExpectation quorum(lab, verdicts_after_split({3}, {1, 2}));
   const Undo blocked = lab.degrade_both_ways({3}, {1, 2}, {.drop = true, .match = Match::tcp_port});
   quorum.wait_idle(3, {1, 2});
   for (const int other : {1, 2}) {

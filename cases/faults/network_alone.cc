@@ -92,7 +92,7 @@ LAB_CASE(
     Network, SilenceJustOverTheDecisionFences, OnStack("o2cb"), Nightly(), Until(Ready::heartbeat),
     Guards(
         "a node whose frames would arrive again just after the quorum deadline fences itself, and the other nodes stay up")) {
-  QuorumExpectation quorum(lab, {{1, stays(2, 3)}, {2, stays(2, 3)}, {3, fences(1, 3)}});
+  QuorumExpectation quorum(lab, verdicts_after_split({3}, {1, 2}));
   const Undo late = lab.degrade_both_ways(
       {3}, {1, 2}, {.delay = lab.topology().quorum_decision_latest() + kHostSlack, .match = Match::tcp_port});
   quorum.verify();

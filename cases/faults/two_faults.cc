@@ -36,7 +36,7 @@ LAB_CASE(
   WritersOnAllNodes work(lab);
   const LinkCounters counters(lab, {{1, 2}, {1, 3}, {2, 1}, {3, 1}});
   lab.wait_heartbeat_write(lab.node(2));
-  QuorumExpectation quorum(lab, {{1, stays_with_lowest(1, 2, 1)}, {3, fences_without_lowest(1, 2, 1)}});
+  QuorumExpectation quorum(lab, verdicts_after_split({1}, {3}));
   auto fence = lab.expect_fence(lab.node(2), Cause::disk_timeout, disk_timeout_window(lab));
   Undo cut = lab.cut({1}, {2, 3});
   Undo hung = lab.fault_disk(lab.node(2), disk_hang());
@@ -90,7 +90,7 @@ LAB_CASE(
   lab.wait_heartbeat_write(lab.node(3));
   auto fence = lab.expect_fence(lab.node(3), Cause::disk_timeout, disk_timeout_window(lab));
   Undo hung = hang_disk_and_wait_for_timeout_negotiation(lab);
-  QuorumExpectation quorum(lab, {{1, stays_with_lowest(1, 2, 1)}, {2, fences_without_lowest(1, 2, 1)}});
+  QuorumExpectation quorum(lab, verdicts_after_split({1}, {2}));
   Undo cut = lab.cut({1}, {2});
   fence.wait();
   quorum.verify();

@@ -175,7 +175,7 @@ void wait_for_second_quorum_delay(Lab& lab, const Topology& timeouts, size_t sin
     const size_t one = count_idle_timeouts(lab, since, 1, 2), two = count_idle_timeouts(lab, since, 2, 1);
     return PredicateResult{one >= 2 && two >= 2, fmt::format("{} and {} times", one, two)};
   });
-  const Duration delay = timeouts.still_up_delay() + timer_slack(timeouts.still_up_delay()) + 2s;
+  const Duration delay = timeouts.timeouts().still_up_latest() + 2s;
   if (!has_tracepoints(lab)) return lab.let_pass("until the next decision is due", delay);
   lab.wait_until("the next decision to be due", delay, [&] {
     const size_t one = count_connection_events(lab, since, 1, "still_up"),

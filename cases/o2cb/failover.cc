@@ -62,7 +62,7 @@ LAB_CASE(Failover, CutOffDuringItsOwnMount, OnFileSystem("ocfs2"), Nightly(), Un
          Guards("a node that is cut off from the others during its mount is fenced, and they keep working")) {
   ThirdNodeBlockedInMount third(lab);
   if (lab.has_o2cb()) {
-    QuorumExpectation quorum(lab, {{1, stays(2, 3)}, {2, stays(2, 3)}, {3, fences(1, 3)}});
+    QuorumExpectation quorum(lab, verdicts_after_split({3}, {1, 2}));
     const Undo cut = lab.cut({3}, {1, 2});
     quorum.verify();
   } else {

@@ -10,7 +10,7 @@ namespace quorum_cases {
 
 LAB_CASE(Quorum, EachOfThreeAloneFences, OnStack("o2cb"), Until(Ready::heartbeat),
          Guards("when three nodes all lose each other, none has a majority and all fence themselves")) {
-  QuorumExpectation quorum(lab, {{1, fences(1, 3)}, {2, fences(1, 3)}, {3, fences(1, 3)}});
+  QuorumExpectation quorum(lab, verdicts_after_split({1, 2, 3}, {1, 2, 3}));
   const Undo cut = lab.cut({1, 2, 3}, {1, 2, 3});
   quorum.verify();
 }
@@ -19,15 +19,14 @@ LAB_CASE(
     Quorum, LowestDoesNotSaveAMinorityOfFive, OnStack("o2cb"), Nodes(5), Until(Ready::heartbeat), Nightly(),
     Guards(
         "two of five nodes that are cut off fence themselves although they include the lowest node number")) {
-  QuorumExpectation quorum(
-      lab, {{1, fences(2, 5)}, {2, fences(2, 5)}, {3, stays(3, 5)}, {4, stays(3, 5)}, {5, stays(3, 5)}});
+  QuorumExpectation quorum(lab, verdicts_after_split({1, 2}, {3, 4, 5}));
   const Undo cut = lab.cut({1, 2}, {3, 4, 5});
   quorum.verify();
 }
 
 LAB_CASE(Quorum, LowestDoesNotSaveOneOfFour, OnStack("o2cb"), Nodes(4), Until(Ready::heartbeat), Nightly(),
          Guards("the lowest of four nodes fences itself when it is cut off from the other three")) {
-  QuorumExpectation quorum(lab, {{1, fences(1, 4)}, {2, stays(3, 4)}, {3, stays(3, 4)}, {4, stays(3, 4)}});
+  QuorumExpectation quorum(lab, verdicts_after_split({1}, {2, 3, 4}));
   const Undo cut = lab.cut({1}, {2, 3, 4});
   quorum.verify();
 }
@@ -36,10 +35,7 @@ LAB_CASE(
     Quorum, EachNodeOfAChainDecidesForItself, OnStack("o2cb"), Nightly(), Nodes(4), Until(Ready::heartbeat),
     Guards(
         "in the chain 3-1-2-4, only node 4 fences itself: it reaches half of the nodes, but not the lowest")) {
-  QuorumExpectation quorum(lab, {{1, stays(3, 4)},
-                                 {2, stays(3, 4)},
-                                 {3, stays_with_lowest(2, 4, 1)},
-                                 {4, fences_without_lowest(2, 4, 1)}});
+  QuorumExpectation quorum(lab, verdicts_after_cuts({1, 2, 3, 4}, {{{4}, {1, 3}}, {{3}, {2}}}));
   const Undo first = lab.cut({4}, {1, 3});
   const Undo second = lab.cut({3}, {2});
   quorum.verify();
@@ -49,8 +45,7 @@ LAB_CASE(
     Quorum, LinkThatWorksOneWayIsLost, OnStack("o2cb"), Until(Ready::heartbeat), Nightly(),
     Guards(
         "links that work in one direction only count as lost, so a node with two such links fences itself")) {
-  QuorumExpectation quorum(lab, {{1, stays(2, 3)}, {2, stays(2, 3)}, {3, fences(1, 3)}},
-                           lab.topology().keepalive_delay);
+  QuorumExpectation quorum(lab, verdicts_after_split({3}, {1, 2}), lab.topology().keepalive_delay);
   const Undo inbound_cut = lab.cut_one_way({2}, {3});
   const Undo outbound_cut = lab.cut_one_way({3}, {1});
   quorum.verify();
@@ -81,7 +76,7 @@ LAB_CASE(
     lab.let_pass("time for the connections to recover", latest);
   }
   quorum.expect_undecided();
-  QuorumExpectation next(lab, {{2, stays(2, 3)}, {3, stays(2, 3)}});
+  QuorumExpectation next(lab, verdicts_after_cuts({1, 2, 3}, {{{2}, {3}}}));
   const Undo cut = lab.cut({2}, {3});
   // The allowed time window for the quorum decision starts at the second network cut. A decision that is left
   // over from the first cut would therefore be reported as too early.
@@ -90,7 +85,7 @@ LAB_CASE(
 
 LAB_CASE(Quorum, WhoLeavesDuringTheHoldDoesNotCount, OnStack("o2cb"), Nightly(), Until(Ready::heartbeat),
          Guards("a node that stops its heartbeat while a quorum decision is pending is not counted in it")) {
-  QuorumExpectation quorum(lab, {{1, stays_with_lowest(1, 2, 1)}, {2, fences_without_lowest(1, 2, 1)}});
+  QuorumExpectation quorum(lab, verdicts_after_split({1}, {2}));
   const Undo cut = lab.cut({1}, {2, 3});
   quorum.wait_idle(1, {2, 3});
   quorum.wait_idle(2, {1});
@@ -101,7 +96,7 @@ LAB_CASE(Quorum, WhoLeavesDuringTheHoldDoesNotCount, OnStack("o2cb"), Nightly(),
 
 LAB_CASE(Quorum, WhoDiesDuringTheHoldDoesNotCount, OnStack("o2cb"), Until(Ready::heartbeat), Nightly(),
          Guards("a node that dies while a quorum decision is pending is not counted in it")) {
-  QuorumExpectation quorum(lab, {{1, stays_with_lowest(1, 2, 1)}, {2, fences_without_lowest(1, 2, 1)}});
+  QuorumExpectation quorum(lab, verdicts_after_split({1}, {2}));
   const Undo cut = lab.cut({1}, {2, 3});
   lab.kill(lab.node(3));
   quorum.verify();
@@ -134,7 +129,7 @@ LAB_CASE(
   // Node 2 must die before o2net reports another idle timeout on the cut link. That timeout would trigger a
   // quorum decision, and so hide that the death itself triggered none.
   const Topology& topology = lab.topology();
-  QuorumExpectation quorum(lab, {{1, stays_with_lowest(1, 2, 1)}, {3, fences_without_lowest(1, 2, 1)}},
+  QuorumExpectation quorum(lab, verdicts_after_split({1}, {3}),
                            between(topology.dead_earliest(), topology.dead_latest() + kHostSlack));
   lab.kill(lab.node(2));
   quorum.verify(false);
@@ -145,7 +140,8 @@ LAB_CASE(
     Guards(
         "a node that starts its heartbeat during a pending quorum decision delays that decision on each node until the two are connected")) {
   lab.o2cb().start_heartbeat_everywhere(lab.nodes({1, 2}));
-  QuorumExpectation quorum(lab, {{2, stays(2, 3)}});
+  const Verdicts verdicts = verdicts_after_cuts({1, 2, 3}, {{{1}, {2}}});
+  QuorumExpectation quorum(lab, {{2, verdicts.at(2)}});
   const Undo cut = lab.cut({1}, {2});
   Undo newcomer = lab.cut({1}, {3});
   lab.o2cb().start_heartbeat(lab.node(3));
@@ -154,7 +150,7 @@ LAB_CASE(
   quorum.wait_idle(2, {1});
   quorum.verify();
   lab.step("node 3 connects to node 1, which can then decide");
-  QuorumExpectation next(lab, {{1, stays(2, 3)}}, within(lab.topology().idle_timeout + 4s + kHostSlack));
+  QuorumExpectation next(lab, {{1, verdicts.at(1)}}, within(lab.topology().idle_timeout + 4s + kHostSlack));
   newcomer.now();
   next.verify(false);
 }
@@ -171,7 +167,7 @@ LAB_CASE(
                   o2cb_script::cluster_dir(lab.topology()), o2cb_script::kPort, o2cb_script::address(2)));
   lab.o2cb().configure({&node});
   lab.o2cb().start_heartbeat_everywhere(lab.nodes());
-  QuorumExpectation quorum(lab, {{1, stays_with_lowest(1, 2, 1)}, {2, fences_without_lowest(1, 2, 1)}});
+  QuorumExpectation quorum(lab, verdicts_after_split({1}, {2}));
   const Undo cut = lab.cut({1}, {2});
   quorum.verify();
 }
@@ -198,9 +194,9 @@ LAB_CASE(
         "a connection that is reset and cannot be re-established counts as lost at once, without waiting for the idle timeout")) {
   const Topology& topology = lab.topology();
   QuorumExpectation quorum(
-      lab, {{1, stays_with_lowest(1, 2, 1)}, {2, fences_without_lowest(1, 2, 1)}},
-      between(topology.still_up_delay() - 500ms, topology.keepalive_delay + topology.still_up_delay() +
-                                                     timer_slack(topology.still_up_delay()) + kHostSlack));
+      lab, verdicts_after_split({1}, {2}),
+      between(topology.still_up_delay() - 500ms,
+              topology.keepalive_delay + topology.timeouts().still_up_latest() + kHostSlack));
   // The cut must follow the reset. If an ACK of node 2 were lost, node 1 would only retransmit, and node 2
   // would ignore a reset with that old sequence number.
   reset_connection(lab, quorum, 1, 2);

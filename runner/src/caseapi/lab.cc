@@ -15,8 +15,9 @@ namespace o2lab {
 namespace {
 
 /// Returns the fields of the event that records an expected node death.
-nlohmann::json expected_death_fields(Cause cause, Window window) {
+nlohmann::json expected_death_fields(Cause cause, Window window, const Topology& topology) {
   return {{"cause", name_of(cause)},
+          {"hz", topology.hz},
           {"from_ns", Duration(window.not_before).count()},
           {"to_ns", Duration(window.within).count()}};
 }
@@ -129,12 +130,12 @@ void Lab::step(const std::string& text) {
 }
 
 ExpectedFence Lab::expect_fence(Node& node, Cause cause, Window window) {
-  events_.add(node.number(), event_type::kExpectedDeath, expected_death_fields(cause, window));
+  events_.add(node.number(), event_type::kExpectedDeath, expected_death_fields(cause, window, topology()));
   return ExpectedFence(this, oracle_.expect(node.number(), cause, window, Clock::now()), node.name());
 }
 
 void Lab::expect_fence_of_one(const NodeSet& nodes, Cause cause, Window window) {
-  nlohmann::json fields = expected_death_fields(cause, window);
+  nlohmann::json fields = expected_death_fields(cause, window, topology());
   fields["one_of"] = nodes;
   for (const int number : nodes) events_.add(number, event_type::kExpectedDeath, fields);
   oracle_.expect_one_of(nodes, cause, window, Clock::now());

@@ -22,16 +22,6 @@ std::string format_error(const std::string& options) {
   return parse_mkfs_options(options).error;
 }
 
-Duration timer_slack(Duration timeout, unsigned hz) {
-  const Duration tick = Duration(1s) / hz;
-  const int64_t delta = (timeout + tick - 1ns) / tick;
-  // Level n of the timer wheel holds delays of at least 63 << 3(n-1) ticks, with a granularity of 1 << 3n
-  // ticks.
-  unsigned level = 0;
-  while (level < 8 && delta >= int64_t{63} << (3 * level)) ++level;
-  return tick * ((int64_t{1} << (3 * level)) + 1);
-}
-
 void Topology::require(const Requirements& more) {
   requirements.add(more);
   if (more.cpus > 0) vcpus = more.cpus;

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <nlohmann/json_fwd.hpp>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -11,6 +12,7 @@
 #include "base/clock.h"
 #include "base/fd.h"
 #include "cluster/requirements.h"
+#include "model/timeouts.h"
 
 namespace o2lab {
 
@@ -26,19 +28,11 @@ enum class HeartbeatMode {
 };
 const char* name_of(HeartbeatMode mode);
 
-/// Returns the maximum delay that the kernel's timer wheel adds to a timer of `timeout`. That is the
-/// granularity of the timer's wheel level plus one tick (calc_wheel_index() and calc_index() in
-/// kernel/time/timer.c). `hz` is CONFIG_HZ, which is 100 in the lab's kernels. At 100 Hz, a 6 s timer may
-/// fire 0.65 s late, and a 60 s timer 5.13 s late.
-Duration timer_slack(Duration timeout, unsigned hz = 100);
-
 /// A cluster as described by a file in lab/. load_topology() checks that all values are in range. The default
 /// values are those of three-node.toml.
 struct Topology {
-  /// Interval of heartbeat writes and samples: O2HB_REGION_TIMEOUT_MS in fs/ocfs2/cluster/heartbeat.h.
-  static constexpr Duration heartbeat_period = 2s;
-  /// The number of observed changes after which a slot counts as live: O2HB_LIVE_THRESHOLD in heartbeat.h.
-  static constexpr unsigned live_threshold = 2;
+  static constexpr Duration heartbeat_period = O2cbTimeouts::heartbeat_period;
+  static constexpr unsigned live_threshold = O2cbTimeouts::live_threshold;
 
   std::string name = "three-node";  ///< file name without .toml
   fs::path file;                    ///< the source file; empty for a topology built in code
@@ -90,35 +84,21 @@ struct Topology {
   Duration keepalive_delay = 1s;  ///< o2net's keepalive_delay_ms: 50 ms..10 min, below idle_timeout
   Duration reconnect_delay = 1s;  ///< o2net's reconnect_delay_ms: 50 ms..10 min
 
-  /// Returns how long a peer's slot must stay unchanged until the peer is declared dead: threshold x 2 s
-  /// (o2hb_check_slot()). Each node also writes this value into its slot as hb_dead_ms, for the others to
-  /// compare (o2hb_prepare_block()).
-  Duration dead_time() const { return dead_threshold * heartbeat_period; }
-  /// Returns the earliest time after a node's death at which a survivor may declare it dead. dead_time()
-  /// counts from the last write, which may be one period before the death.
-  Duration dead_earliest() const { return dead_time() - heartbeat_period; }
-  /// Returns the latest time after a node's last write at which a survivor declares it dead. The survivor may
-  /// see that write one period late, and then needs threshold unchanged samples. Each period is a 2 s msleep
-  /// plus timer slack.
-  Duration dead_latest() const {
-    return (dead_threshold + 1) * (heartbeat_period + timer_slack(heartbeat_period));
+  /// CONFIG_HZ of the nodes' kernels. The lab sets it from their configurations, not from the file.
+  std::set<unsigned> hz = O2cbTimeouts().hz;
+
+  O2cbTimeouts timeouts() const {
+    return {dead_threshold, idle_timeout, keepalive_delay, reconnect_delay, hz};
   }
-  /// Returns how long after its last successful write a node fences itself: (threshold - 1) x 2 s. This is
-  /// O2HB_MAX_WRITE_TIMEOUT_MS, armed by o2hb_arm_timeout(). Nodes also compare the value in the o2net
-  /// handshake.
-  Duration write_timeout() const { return (dead_threshold - 1) * heartbeat_period; }
-  Duration write_timeout_latest() const { return write_timeout() + timer_slack(write_timeout()); }
-  /// Returns the delay from a lost connection to the quorum decision: (threshold + 2) x 2 s. A peer that
-  /// still heartbeats then counts as "still up". This is O2NET_QUORUM_DELAY_MS in tcp_internal.h, queued by
-  /// o2net_idle_timer() and o2net_set_nn_state().
-  Duration still_up_delay() const { return (dead_threshold + 2) * heartbeat_period; }
-  /// A node whose packets are silently dropped makes its quorum decision between these two times after the
-  /// cut. The idle timer starts at the last received message (o2net_sc_postpone_idle()), at most one
-  /// keepalive interval before the cut.
-  Duration quorum_decision_earliest() const { return idle_timeout - keepalive_delay + still_up_delay(); }
-  Duration quorum_decision_latest() const {
-    return idle_timeout + timer_slack(idle_timeout) + still_up_delay() + timer_slack(still_up_delay());
-  }
+  // O2cbTimeouts describes the following times.
+  Duration dead_time() const { return timeouts().dead_time(); }
+  Duration dead_earliest() const { return timeouts().dead_earliest(); }
+  Duration dead_latest() const { return timeouts().dead_latest(); }
+  Duration write_timeout() const { return timeouts().write_timeout(); }
+  Duration write_timeout_latest() const { return timeouts().write_timeout_latest(); }
+  Duration still_up_delay() const { return timeouts().still_up_delay(); }
+  Duration quorum_decision_earliest() const { return timeouts().quorum_decision_earliest(); }
+  Duration quorum_decision_latest() const { return timeouts().quorum_decision_latest(); }
 };
 
 /// Returns a one-line error if `options` is not a valid Topology::format, and otherwise an empty string.

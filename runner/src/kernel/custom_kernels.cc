@@ -74,6 +74,13 @@ std::string too_many_cpus_reason(const KernelBuild& kernel, int cpus) {
                      kernel.flavour, *max);
 }
 
+std::set<unsigned> possible_hz_of(const KernelBuild& kernel) {
+  const std::string config = "\n" + read_file_or_empty(kernel.dir / "config");
+  const unsigned hz = parse_number<unsigned>(kernel_option_value(config, "CONFIG_HZ")).value_or(0);
+  if (hz == 0) return {100, 250, 300, 1000};
+  return {hz};
+}
+
 bool has_kernel_config_variable() {
   return !build_variable("KERNEL_CONFIG").empty();
 }

@@ -20,6 +20,8 @@ using KernelOptions = std::map<std::string, std::string>;
 std::string unmet_option_reason(const KernelBuild& kernel, const KernelOptions& options);
 /// Returns why the kernel cannot use this many CPUs; empty if it can.
 std::string too_many_cpus_reason(const KernelBuild& kernel, int cpus);
+/// Returns the kernel's CONFIG_HZ, or all values that x86 offers if its configuration is unknown.
+std::set<unsigned> possible_hz_of(const KernelBuild& kernel);
 
 /// Returns the name of a kernel that is like `kernel` and has these options. That is `kernel` itself if it is
 /// built and has them. Otherwise this function builds the flavour custom-HASH, with `modules` as well, and

@@ -82,6 +82,7 @@ std::string self_fence_basis(const DeathWindow& window, const ClusterSettings& c
   const bool by_quorum = window.cause == name_of(Cause::quorum);
   if (!cluster.other_stack.empty() || (!by_quorum && window.cause != name_of(Cause::disk_timeout))) return "";
   Topology topology;
+  topology.hz = window.hz;
   topology.dead_threshold = cluster.dead_threshold;
   topology.idle_timeout = cluster.idle_timeout;
   topology.keepalive_delay = cluster.keepalive_delay;
@@ -152,6 +153,7 @@ std::vector<DeathWindow> death_windows(const CaseResult& result, const std::vect
                        .earliest = Duration(e.fields.value("from_ns", int64_t{0})),
                        .latest = Duration(e.fields.value("to_ns", int64_t{0})),
                        .node = e.node};
+    window.hz = e.fields.value("hz", Topology().hz);
     add_death_to_window(window, out, result, events);
     out.push_back(std::move(window));
   }

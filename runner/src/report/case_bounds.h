@@ -4,6 +4,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -23,8 +24,9 @@ struct DeathWindow {
   TimePoint since;  ///< `earliest` and `latest` count from this time
   Duration earliest{}, latest{};
   std::optional<TimePoint> died_at = {};
-  int node = 0;         ///< the node that died, or else the first of `nodes`
-  bool missed = false;  ///< the verdict is that the node died too early, too late or not at all
+  int node = 0;                ///< the node that died, or else the first of `nodes`
+  bool missed = false;         ///< the verdict is that the node died too early, too late or not at all
+  std::set<unsigned> hz = {};  ///< CONFIG_HZ of the kernels, which determines the timer slack
   const Interval* interval = nullptr;  ///< the measurement in CaseResult::intervals, if there is one
 
   bool died_early() const { return died_at && *died_at < since + earliest; }

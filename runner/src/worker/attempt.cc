@@ -240,6 +240,7 @@ AuditContext CaseAttempt::audit_context(const CaseSpec& spec, const fs::path& ca
   topology.nodes = spec.nodes;
   topology.volumes = spec.volumes;
   Cluster* cluster = live_cluster_.is_up() ? &live_cluster_.cluster() : nullptr;
+  if (cluster != nullptr) topology.hz = cluster->topology().hz;
   return {evidence_.record, lab_.events(), first_event_position_, &lab_.hub(),
           cluster,          topology,      lab_.runtime_dir(),    case_dir};
 }

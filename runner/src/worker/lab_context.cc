@@ -181,6 +181,8 @@ ClusterPlan LabContext::cluster_plan_for(const CaseSpec& spec, const fs::path& l
   plan.kernel = &kernel(effective_flavour(spec, options_.flavour));
   for (const auto& [node, flavour] : kernels_in(spec, plan.topology, options_.flavour))
     plan.kernels[node] = &kernel(flavour);
+  plan.topology.hz = possible_hz_of(*plan.kernel);
+  for (const auto& [node, build] : plan.kernels) plan.topology.hz.merge(possible_hz_of(*build));
   plan.image = &image(plan.topology.image);
   add_required_layers(plan);
   plan.accel = accel_;

@@ -7,7 +7,7 @@ unset CDPATH
 cd "$(dirname "$0")/../../src"
 
 order='base
-vm net disk ssh console kernel bash help
+vm net disk ssh console kernel bash help model
 storage triage
 cluster
 stack workload
@@ -17,7 +17,7 @@ caseapi
 suite reproducer
 stats
 bugs
-fuzz
+fuzz nemesis
 report
 worker xfstests
 script
