@@ -262,7 +262,15 @@ struct NbdRequest {
   std::span<std::byte> read_buffer = {};  ///< the buffer that a read request fills; empty for other requests
 };
 
-/// Logs the request, applies the rules, and passes the request to the next layer through `call`.
+/// Implements the action `corrupt`. It increments, because a second flip of a bit would undo the first.
+void corrupt_sectors(std::span<std::byte> bytes) {
+  constexpr size_t kSector = 512;
+  for (size_t at = kSector - 1; at < bytes.size(); at += kSector)
+    bytes[at] = static_cast<std::byte>(std::to_integer<int>(bytes[at]) + 1);
+}
+
+/// Logs the request, applies the rules, and passes the request to the next layer through `call`, which
+/// receives the data to write.
 template <class Call>
 int handle_request(void* handle, const NbdRequest& request, int* err, const Call& call) noexcept {
   try {
@@ -277,15 +285,21 @@ int handle_request(void* handle, const NbdRequest& request, int* err, const Call
         gate->admit_request(connection.path, request.write, request.offset, request.length);
     if (pass && (!request.write || watcher_allows_write(request.offset, request.content))) {
       std::optional<WriteCache::Write> write;
-      if (request.write && write_cache)
+      const bool drops = request.write && pass.altering_rule_number(DiskRule::Action::drop);
+      const bool corrupts = pass.altering_rule_number(DiskRule::Action::corrupt).has_value();
+      std::vector<std::byte> damaged;
+      if (corrupts) damaged.assign(request.content.begin(), request.content.end());
+      corrupt_sectors(damaged);
+      if (request.write && write_cache && !drops)
         write.emplace(*write_cache, request.offset, request.length, (request.flags & NBDKIT_FLAG_FUA) != 0);
-      result = call();
+      result = drops ? 0 : call(corrupts ? damaged.data() : request.content.data());
       if (const auto rule = pass.altering_rule_number(DiskRule::Action::stale); rule && result == 0) {
         if (request.write)
           stale_caches.update_after_write(*rule, request.offset, request.length, request.content);
         else
           stale_caches.read(*rule, request.offset, request.read_buffer);
       }
+      if (corrupts) corrupt_sectors(request.read_buffer);
     }
     // Log the completion while the request still counts as in flight. RequestGate::set_rule() waits for such
     // requests, so the log is complete when RequestGate::set_rule() returns.
@@ -302,31 +316,31 @@ int handle_request(void* handle, const NbdRequest& request, int* err, const Call
 int on_pread(nbdkit_next* next, void* handle, void* buffer, uint32_t count, uint64_t offset, uint32_t flags,
              int* err) {
   if (ReplyNudger::is_nudge(count)) return next->pread(next, buffer, count, offset, flags, err);
-  return handle_request(handle,
-                        {"read", false, offset, count, flags, {}, {static_cast<std::byte*>(buffer), count}},
-                        err, [&] { return next->pread(next, buffer, count, offset, flags, err); });
+  return handle_request(
+      handle, {"read", false, offset, count, flags, {}, {static_cast<std::byte*>(buffer), count}}, err,
+      [&](const void*) { return next->pread(next, buffer, count, offset, flags, err); });
 }
 
 int on_pwrite(nbdkit_next* next, void* handle, const void* buffer, uint32_t count, uint64_t offset,
               uint32_t flags, int* err) {
-  return handle_request(handle,
-                        {"write", true, offset, count, flags, {static_cast<const std::byte*>(buffer), count}},
-                        err, [&] { return next->pwrite(next, buffer, count, offset, flags, err); });
+  return handle_request(
+      handle, {"write", true, offset, count, flags, {static_cast<const std::byte*>(buffer), count}}, err,
+      [&](const void* data) { return next->pwrite(next, data, count, offset, flags, err); });
 }
 
 int on_trim(nbdkit_next* next, void* handle, uint32_t count, uint64_t offset, uint32_t flags, int* err) {
   return handle_request(handle, {"trim", true, offset, count, flags, {}}, err,
-                        [&] { return next->trim(next, count, offset, flags, err); });
+                        [&](const void*) { return next->trim(next, count, offset, flags, err); });
 }
 
 int on_zero(nbdkit_next* next, void* handle, uint32_t count, uint64_t offset, uint32_t flags, int* err) {
   return handle_request(handle, {"zero", true, offset, count, flags, {}}, err,
-                        [&] { return next->zero(next, count, offset, flags, err); });
+                        [&](const void*) { return next->zero(next, count, offset, flags, err); });
 }
 
 int on_cache(nbdkit_next* next, void* handle, uint32_t count, uint64_t offset, uint32_t flags, int* err) {
   return handle_request(handle, {"cache", false, offset, count, flags, {}}, err,
-                        [&] { return next->cache(next, count, offset, flags, err); });
+                        [&](const void*) { return next->cache(next, count, offset, flags, err); });
 }
 
 int on_flush(nbdkit_next* next, void* handle, uint32_t flags, int* err) noexcept {

@@ -54,6 +54,22 @@ TEST_F(FaultyPath, StaleReadsMissWhatAnotherNodeWrites) {
   EXPECT_TRUE(io({"read -P 3 512 3584"}));
 }
 
+TEST_F(FaultyPath, DroppedWritesSucceedAndChangeNothing) {
+  ASSERT_TRUE(io({"write -P 1 0 1024"}));
+  const int rule = path_->set({.action = Action::drop}, "all");
+  EXPECT_TRUE(io({"write -P 2 0 512", "write -z 512 512", "read -P 1 0 1024"}));
+  path_->clear(rule);
+  EXPECT_TRUE(io({"read -P 1 0 1024"}));
+}
+
+TEST_F(FaultyPath, CorruptedWritesLastAndCorruptedReadsDoNot) {
+  ASSERT_TRUE(io({"write -P 1 0 512"}));
+  const int rule = path_->set({.action = Action::corrupt}, "all");
+  EXPECT_TRUE(io({"read -P 1 -l 511 0 512", "read -P 2 -s 511 -l 1 0 512", "write -P 5 512 512"}));
+  path_->clear(rule);
+  EXPECT_TRUE(io({"read -P 1 0 512", "read -P 5 -l 511 512 512", "read -P 6 -s 511 -l 1 512 512"}));
+}
+
 TEST_F(FaultyPath, RuleForOnePathLeavesTheOtherAlone) {
   const auto writes_on = [&](const char* path) {
     return run_program(qemu_io(*path_, {"write 0 512"}, path), Deadline::in(kIoTimeout)).status.ok();

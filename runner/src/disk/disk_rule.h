@@ -12,7 +12,7 @@ namespace o2lab {
 
 /// A fault of a disk path, for the requests that match it.
 struct DiskRule {
-  enum class Action { hang, eio, delay, rate, stale };  ///< in the order of kDiskActions
+  enum class Action { hang, eio, delay, rate, stale, drop, corrupt };  ///< in the order of kDiskActions
   Action action = Action::hang;
   bool reads = true;
   bool writes = true;   ///< whether the rule applies to writes, including trim and zero requests
@@ -40,7 +40,7 @@ struct DiskAction {
   enum class Effect {
     holds,    ///< the request waits for as long as DiskRules::evaluate() decides
     fails,    ///< the request fails with EIO and does not reach the file
-    changes,  ///< the request succeeds, but nbdkit/filter.cc alters the data that it returns
+    changes,  ///< the request succeeds, but nbdkit/filter.cc alters the data that it returns or stores
   };
   /// the parameters that a rule with this action takes; `delay` includes jitter and seed
   enum class Values { none, delay, rate };
@@ -59,6 +59,8 @@ inline constexpr DiskAction kDiskActions[] = {
     {DiskRule::Action::delay, "delay", "disk-delay", "delay requests by --by, plus or minus --jitter", DiskAction::Effect::holds, DiskAction::Values::delay},
     {DiskRule::Action::rate, "rate", "disk-rate", "limit throughput to --rate bytes per second", DiskAction::Effect::holds, DiskAction::Values::rate},
     {DiskRule::Action::stale, "stale", "disk-stale", "answer reads with what this node last read or wrote there", DiskAction::Effect::changes},
+    {DiskRule::Action::drop, "drop", "disk-drop", "acknowledge writes without storing them", DiskAction::Effect::changes},
+    {DiskRule::Action::corrupt, "corrupt", "disk-corrupt", "damage the last byte of every 512 that are read or written", DiskAction::Effect::changes},
 };
 // clang-format on
 

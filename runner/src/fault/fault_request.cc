@@ -141,6 +141,8 @@ const FaultKind& validate_fault_request(const FaultRequest& request) {
         ErrorKind::input,
         "fault {}: the audit no_hidden_kernel_report needs a text (--text), because otherwise any kernel crash would count as expected",
         request.name);
+  if (request.name == "disk-drop" && request.reads)
+    fail(ErrorKind::input, "fault disk-drop: this fault affects only writes: remove --reads");
   if (request.heartbeat && request.data)
     fail(ErrorKind::input, "fault {}: use either --heartbeat or --data, not both", request.name);
   if (request.name == "cpu") check_percent_in_range(request, 1, 99);
