@@ -68,7 +68,7 @@ set_source_files_properties(src/worker/bundle_script.cc PROPERTIES COMPILE_DEFIN
 # Only where it is used: an absolute path on the command line keeps ccache from serving another checkout.
 set_source_files_properties(
   src/caseapi/topology_file_test.cc src/console/kernel_report_test.cc src/caseapi/case_spec_test.cc src/report/console_summary_test.cc src/report/ktap_test.cc
-  src/cli/released_files_test.cc
+  src/cli/released_files_test.cc src/model/recorded_steps_test.cc
   PROPERTIES COMPILE_DEFINITIONS O2LAB_TESTDATA="${CMAKE_SOURCE_DIR}/testdata")
 
 # CLI11 is compiled once, and not again with each change of a command.

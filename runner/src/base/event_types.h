@@ -79,6 +79,8 @@ inline constexpr EventType kIntervalMeasured{event_source::kCase, "interval"};
 inline constexpr EventType kOperationLogChecked{event_source::kCase, "history"};
 /// Records the fault schedule of the case.
 inline constexpr EventType kCaseSchedule{event_source::kCase, "schedule"};
+/// The model of o2cb has judged a step of a fault sequence, which began at "from_ns".
+inline constexpr EventType kSequenceStepJudged{event_source::kCase, "step_judged"};
 /// A shorter fault schedule has reproduced the failure.
 inline constexpr EventType kShorterScheduleReproduced{event_source::kCase, "smaller_schedule"};
 /// A fault could not be removed at the end of the case.
@@ -205,6 +207,8 @@ inline constexpr EventType kConsoleLine{event_source::kConsole, "line"};
 inline constexpr EventType kNodeReady{event_source::kConsole, "ready"};
 /// The kernel has logged a quorum decision of o2cb.
 inline constexpr EventType kQuorumDecisionLine{event_source::kConsole, "quorum_decision"};
+/// The kernel has logged that a heartbeat write has timed out.
+inline constexpr EventType kWriteTimeoutLine{event_source::kConsole, "o2hb_write_timeout"};
 /// The kernel has logged that it fences the node.
 inline constexpr EventType kSelfFence{event_source::kConsole, "ocfs2_fence"};
 

@@ -108,8 +108,14 @@ O2cb& Lab::o2cb() {
 }
 
 Schedule Lab::make_schedule(int rounds) {
-  Schedule schedule =
-      replayed_schedule_ != nullptr ? *replayed_schedule_ : o2lab::make_schedule(seed_, spec_.nodes, rounds);
+  return use_schedule(o2lab::make_schedule(seed_, spec_.nodes, rounds));
+}
+
+Schedule Lab::use_schedule(const Schedule& own) {
+  Schedule schedule = replayed_schedule_ != nullptr ? *replayed_schedule_ : own;
+  if (schedule.steps.empty() != own.steps.empty())
+    fail(ErrorKind::input, "{}.{} needs a schedule with {}: use the schedule.json of a run of this case",
+         spec_.suite, spec_.name, own.steps.empty() ? "rounds" : "steps");
   if (schedule.nodes != spec_.nodes)
     fail(ErrorKind::input, "the schedule is for {} nodes, but {}.{} has {}", schedule.nodes, spec_.suite,
          spec_.name, spec_.nodes);

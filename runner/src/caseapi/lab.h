@@ -94,6 +94,8 @@ class Lab {
   uint64_t seed() const { return seed_; }
   /// Returns a random fault schedule derived from the seed, or the schedule given with `--schedule`.
   Schedule make_schedule(int rounds);
+  /// Returns `own`, or the schedule given with `--schedule`. If the case fails, that schedule is minimised.
+  Schedule use_schedule(const Schedule& own);
   FenceOracle& oracle() { return oracle_; }
   CaseRecord& record() { return record_; }
 

@@ -47,6 +47,9 @@ static std::vector<FaultKind> build_fault_kind_table() {
   }
   kinds.push_back(
       {"disk-grow", Target::all, "enlarge a disk to --size; needs --storage growing", "--size", false});
+  kinds.push_back({"sequence", Target::all,
+                   "run the steps in --text, and compare the nodes' decisions with the model of o2cb",
+                   "--text", false});
   kinds.push_back({"expect-death", Target::node,
                    "fail the case unless the node dies by --cause within --by, or else within the timeouts",
                    "", false});
@@ -132,9 +135,10 @@ const FaultKind& validate_fault_request(const FaultRequest& request) {
     fail(ErrorKind::input, "fault {}: --one-of applies only to `o2lab fault expect-death`", request.name);
   if (!request.audit.empty() && request.name != "expect-audit")
     fail(ErrorKind::input, "fault {}: --audit applies only to `o2lab fault expect-audit`", request.name);
-  if (!request.text.empty() && request.name != "expect-report" && request.name != "expect-audit")
+  if (!request.text.empty() && request.name != "expect-report" && request.name != "expect-audit" &&
+      request.name != "sequence")
     fail(ErrorKind::input,
-         "fault {}: --text applies only to `o2lab fault expect-report` and `o2lab fault expect-audit`",
+         "fault {}: --text applies only to the faults expect-report, expect-audit and sequence",
          request.name);
   if (request.audit == "no_hidden_kernel_report" && request.text.empty())
     fail(

@@ -8,6 +8,8 @@
 #include <random>
 
 #include "base/error.h"
+#include "base/strings.h"
+#include "model/quorum_rule.h"
 
 namespace o2lab {
 
@@ -46,8 +48,10 @@ ScheduleRound make_random_fault_round(PortableRandom& random, int nodes, bool mu
   const int victim = random.node(nodes);
   if (!is_fatal_round && !must_be_fatal) return round;
   round.blow = fatal;
-  // When two nodes lose each other, the one with the higher number fences itself, whichever was cut off.
-  round.victim = fatal == FatalFault::isolation && nodes == 2 ? 2 : victim;
+  // When two nodes lose each other, quorum chooses the victim, whichever was cut off.
+  const bool other_fences =
+      fatal == FatalFault::isolation && nodes == 2 && !decide_quorum(victim, {1, 2}, {victim}).fences;
+  round.victim = other_fences ? 3 - victim : victim;
   return round;
 }
 
@@ -91,24 +95,46 @@ class FailingScheduleMinimizer {
       : best_(std::move(failing)), budget_(budget), fails_(fails) {}
 
   bool keep_if_failing(const Schedule& smaller) {
-    if (budget_ <= 0) return false;
+    if (budget_ <= 0 || std::ranges::count(tried_, smaller) > 0) return false;
     --budget_;
+    tried_.push_back(smaller);
     if (!fails_(smaller)) return false;
     best_ = smaller;
     return true;
   }
 
-  /// Tries to drop half of the rounds at a time, then a quarter, and so on down to single rounds.
-  void drop_rounds() {
-    for (size_t chunk = (best_.rounds.size() + 1) / 2; chunk > 0 && best_.rounds.size() > 1;
+  /// Tries to drop half of the rounds or steps at a time, then a quarter, and so on down to single ones.
+  /// `kept` is the number of items at the end that stay.
+  template <class Item>
+  void drop_items(std::vector<Item> Schedule::*items, size_t kept) {
+    const auto count = [&] { return (best_.*items).size(); };
+    for (size_t chunk = (count() + 1 - kept) / 2; chunk > 0 && count() > 1;
          chunk = chunk == 1 ? 0 : (chunk + 1) / 2)
-      for (size_t at = best_.rounds.size(); at > 0 && best_.rounds.size() > 1;) {
+      for (size_t at = count() - kept; at > 0 && count() > 1;) {
         const size_t from = at > chunk ? at - chunk : 0;
         Schedule smaller = best_;
-        smaller.rounds.erase(smaller.rounds.begin() + static_cast<ptrdiff_t>(from),
-                             smaller.rounds.begin() + static_cast<ptrdiff_t>(at));
-        if (!smaller.rounds.empty()) keep_if_failing(smaller);
-        at = std::min(from, best_.rounds.size());
+        std::vector<Item>& rest = smaller.*items;
+        rest.erase(rest.begin() + static_cast<ptrdiff_t>(from), rest.begin() + static_cast<ptrdiff_t>(at));
+        if (!rest.empty()) keep_if_failing(smaller);
+        at = std::min(from, count());
+      }
+  }
+  /// A sequence ends with the step that has failed, and that step mostly needs few of those before it.
+  void keep_last_steps() {
+    for (ptrdiff_t count = 1; count < std::ssize(best_.steps); count *= 2) {
+      Schedule smaller = best_;
+      smaller.steps.erase(smaller.steps.begin(), smaller.steps.end() - count);
+      keep_if_failing(smaller);
+    }
+  }
+  void drop_actions() {
+    for (size_t step = best_.steps.size(); step-- > 0;)
+      for (ptrdiff_t index = std::ssize(split_at(best_.steps[step], ';')); index-- > 0;) {
+        std::vector<std::string> actions = split_at(best_.steps[step], ';');
+        actions.erase(actions.begin() + index);
+        Schedule smaller = best_;
+        smaller.steps[step] = trimmed(fmt::format("{}", fmt::join(actions, ";")));
+        if (!actions.empty()) keep_if_failing(smaller);
       }
   }
   void drop_tolerable_faults() {
@@ -134,6 +160,7 @@ class FailingScheduleMinimizer {
 
  private:
   Schedule best_;
+  std::vector<Schedule> tried_;
   int budget_;
   const std::function<bool(const Schedule&)>& fails_;
 };
@@ -191,6 +218,8 @@ std::string describe(const ScheduleRound& round) {
 }
 
 nlohmann::json to_json(const Schedule& schedule) {
+  if (!schedule.steps.empty())
+    return {{"seed", schedule.seed}, {"nodes", schedule.nodes}, {"steps", schedule.steps}};
   nlohmann::json rounds = nlohmann::json::array();
   for (const ScheduleRound& round : schedule.rounds) {
     nlohmann::json out = {
@@ -212,6 +241,8 @@ Schedule schedule_from_json(const nlohmann::json& json) {
     if (schedule.nodes < 2 || schedule.nodes > kMaxScheduleNodes)
       fail(ErrorKind::input, "schedule: nodes {} is out of range: use 2 to {}", schedule.nodes,
            kMaxScheduleNodes);
+    schedule.steps = json.value("steps", schedule.steps);
+    if (!schedule.steps.empty()) return schedule;
     for (const nlohmann::json& round : json.at("rounds"))
       schedule.rounds.push_back(round_from_json(round, schedule.nodes));
     if (schedule.rounds.empty()) fail(ErrorKind::input, "schedule: no rounds");
@@ -223,7 +254,10 @@ Schedule schedule_from_json(const nlohmann::json& json) {
 
 Schedule shrink(Schedule failing, int budget, const std::function<bool(const Schedule&)>& fails) {
   FailingScheduleMinimizer shrinker(std::move(failing), budget, fails);
-  shrinker.drop_rounds();
+  shrinker.keep_last_steps();
+  shrinker.drop_items(&Schedule::steps, 1);
+  shrinker.drop_actions();
+  shrinker.drop_items(&Schedule::rounds, 0);
   shrinker.drop_tolerable_faults();
   shrinker.drop_fatal_faults();
   return shrinker.best();

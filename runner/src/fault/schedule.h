@@ -61,6 +61,9 @@ struct Schedule {
   uint64_t seed = 0;
   int nodes = 0;
   std::vector<ScheduleRound> rounds;
+  /// The steps of a fault sequence (lab/docs/dev/fault-sequences.md), for the cases that run one instead of
+  /// rounds.
+  std::vector<std::string> steps = {};
   bool operator==(const Schedule&) const = default;
 };
 
@@ -77,8 +80,8 @@ nlohmann::json to_json(const Schedule& schedule);
 Schedule schedule_from_json(const nlohmann::json& json);
 
 /// Searches for a smaller schedule that still fails, by dropping rounds (halves first), then tolerable
-/// faults, then fatal faults. Calls `fails` at most `budget` times, and keeps a reduction only if it still
-/// fails.
+/// faults, then fatal faults; or by dropping steps, then their actions. Calls `fails` at most `budget` times,
+/// and keeps a reduction only if it still fails.
 Schedule shrink(Schedule failing, int budget, const std::function<bool(const Schedule&)>& fails);
 
 }  // namespace o2lab

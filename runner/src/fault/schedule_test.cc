@@ -128,5 +128,17 @@ TEST(Shrink, StaysWithinItsBudget) {
   EXPECT_EQ(asked, 5);
 }
 
+TEST(SequenceSchedule, ShrinksToTheActionsThatMatter) {
+  const Schedule whole{7, 3, {}, {"a", "b; first", "c", "d", "e; second; f"}};
+  EXPECT_EQ(schedule_from_json(to_json(whole)), whole);
+  const auto needs = [](const std::string& pattern) {
+    return [pattern](const Schedule& one) {
+      return testing::Value(to_json(one).dump(), testing::ContainsRegex(pattern));
+    };
+  };
+  EXPECT_THAT(shrink(whole, 4, needs("second")).steps, testing::ElementsAre("second"));
+  EXPECT_THAT(shrink(whole, 12, needs("first.*second")).steps, testing::ElementsAre("first", "second"));
+}
+
 }  // namespace schedule_test
 }  // namespace o2lab

@@ -49,6 +49,12 @@ void FenceOracle::reset() {
   expectations_.clear();
   violations_.clear();
   tolerates_unexpected_deaths_ = false;
+  are_self_fences_delegated_ = false;
+}
+
+void FenceOracle::delegate_self_fences(bool delegated) {
+  const std::lock_guard lock(mutex_);
+  are_self_fences_delegated_ = delegated;
 }
 
 void FenceOracle::tolerate_deaths(Duration paused_for) {
@@ -91,6 +97,17 @@ void FenceOracle::death(const Death& death) {
   };
   auto pending = find_pending(false);
   if (pending == expectations_.end()) pending = find_pending(true);
+  if (are_self_fences_delegated_ && (death.cause == Cause::quorum || death.cause == Cause::disk_timeout ||
+                                     death.cause == Cause::own_link)) {
+    // The node may have fenced itself just as the caller was stopping it.
+    for (Expectation& one : expectations_)
+      if (one.awaits(death.node) && (one.cause == Cause::host_power || one.cause == Cause::panic) &&
+          std::chrono::abs(death.at - one.since) < 2s) {
+        one.met = death;
+        return;
+      }
+    if (pending == expectations_.end()) return;
+  }
   if (pending != expectations_.end() && pending->over && death.cause == Cause::host_power) return;
   if (pending == expectations_.end()) {
     if (tolerates_unexpected_deaths_ && death.cause != Cause::panic) return;

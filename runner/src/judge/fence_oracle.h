@@ -95,6 +95,9 @@ class FenceOracle {
   /// failed and its faults stay active while diagnostics are collected. `paused_for` is how long the nodes
   /// were paused. Pending expectations are postponed by that time.
   void tolerate_deaths(Duration paused_for);
+  /// While `delegated` is true, the caller judges the nodes that fence themselves, so that such a death needs
+  /// no expectation.
+  void delegate_self_fences(bool delegated);
   /// Records that the caller has already reported the expected death `index` as missing, so that verdict()
   /// does not report it again.
   void mark_reported(size_t index);
@@ -125,6 +128,7 @@ class FenceOracle {
 
   std::vector<Finding> violations_;
   bool tolerates_unexpected_deaths_ = false;
+  bool are_self_fences_delegated_ = false;
 };
 
 }  // namespace o2lab

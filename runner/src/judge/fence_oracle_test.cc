@@ -37,6 +37,19 @@ TEST(FenceOracle, ExactlyOneOfSeveralNodesMustDie) {
               ElementsAre(HasSubstr("node 3 died"), HasSubstr("expected node 1 or 2 to die")));
 }
 
+TEST(FenceOracle, DelegationCoversOnlySelfFences) {
+  FenceOracle oracle;
+  oracle.delegate_self_fences(true);
+  oracle.death(death(1, Cause::quorum, 1s));
+  oracle.death(death(2, Cause::panic, 1s));
+  oracle.expect(4, Cause::quorum, within(9s), kStart);
+  oracle.death(death(4, Cause::disk_timeout, 1s));
+  oracle.delegate_self_fences(false);
+  oracle.death(death(3, Cause::disk_timeout, 1s));
+  EXPECT_THAT(texts(oracle.verdict()),
+              ElementsAre(HasSubstr("node 2 died"), HasSubstr("node 4 died"), HasSubstr("node 3 died")));
+}
+
 TEST(FenceOracle, FindingHasNodeTimeAndExpectation) {
   FenceOracle oracle;
   oracle.expect(2, Cause::quorum, between(5s, 10s), kStart);

@@ -10,6 +10,7 @@
 #include "base/strings.h"
 #include "judge/heartbeat_record.h"
 #include "judge/timeline.h"
+#include "judge/unjudged_deaths.h"
 #include "storage/volume_devices.h"
 
 namespace o2lab {
@@ -252,6 +253,8 @@ AuditResult audit_down_nodes_stopped_heartbeating(const std::vector<Event>& time
                                       : build_time_spans(timeline, timeline.front().at, timeline.back().at);
   size_t judged = 0;
   for (const NodeDownEvent& down : downs) {
+    // The model has judged this event. Unlike the disk log, it knows which requests a fault has altered.
+    if (is_within_fault_sequence(timeline, down.at)) continue;
     const auto volume = volumes.find(down.region);
     std::optional<DownEventCheckResult> best;
     for (const auto& [number, disk] : disks) {

@@ -26,10 +26,18 @@ std::vector<NodeAndTime> deaths_during_case(const std::vector<Event>& timeline) 
   return out;
 }
 
+bool is_within_fault_sequence(const std::vector<Event>& timeline, TimePoint at) {
+  return std::ranges::any_of(timeline, [&](const Event& event) {
+    return event.is(event_type::kSequenceStepJudged) && from_ns(event.fields.at("from_ns")) <= at &&
+           at <= event.at;
+  });
+}
+
 void skip_audit_if_recovery_not_logged(AuditResult& result, const std::vector<Event>& timeline,
                                        const std::vector<NodeAndTime>& recoveries, std::string_view missing) {
   std::set<int> unjudged;
   for (const NodeAndTime& death : deaths_during_case(timeline)) {
+    if (is_within_fault_sequence(timeline, death.at)) continue;
     // A recovery is matched to a death even if it precedes the death (a kernel bug) or follows the node's
     // next boot (which is normal).
     TimePoint booted = TimePoint::min();

@@ -20,6 +20,9 @@ struct NodeAndTime {
 /// Returns the node deaths during a case. The power-off at the end of the case does not count as a death.
 std::vector<NodeAndTime> deaths_during_case(const std::vector<Event>& timeline);
 
+/// Returns whether the model of o2cb has judged this moment. No volume is mounted then.
+bool is_within_fault_sequence(const std::vector<Event>& timeline, TimePoint at);
+
 /// Changes a passed audit `result` to "skip" if a node died without a matching entry in `recoveries`, and
 /// lists such nodes in `result`. A missing recovery is not a failure, because a node needs no recovery if it
 /// had nothing mounted or if no node survived. `missing` names the absent console line, for the message "no

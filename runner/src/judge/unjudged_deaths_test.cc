@@ -47,6 +47,14 @@ TEST_F(UnjudgedDeaths, PowerOffSoonAfterARestartIsNoSecondDeath) {
   EXPECT_EQ(deaths_during_case(events).size(), 1U);
 }
 
+TEST_F(UnjudgedDeaths, OnlyADeathWithinAFaultSequenceNeedsNoRecovery) {
+  kill(2);
+  add(0, "case", "step_judged", {{"from_ns", 0}});
+  EXPECT_EQ(audit_writes_after_fence(events, {}, {}).outcome, Outcome::pass);
+  kill(1);
+  EXPECT_EQ(audit_writes_after_fence(events, {}, {}).outcome, Outcome::skip);
+}
+
 TEST_F(UnjudgedDeaths, AddAWarningToTheCase) {
   kill(2);
   const CaseResult result =

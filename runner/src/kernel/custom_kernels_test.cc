@@ -83,6 +83,13 @@ TEST_F(CustomKernels, MountOptionsAreGenericOrInAModule) {
   EXPECT_THAT(unknown_mount_option_error(kernel, {"ro", "noatim"}), HasSubstr("has no mount option noatim"));
 }
 
+TEST_F(CustomKernels, HzComesFromTheConfiguration) {
+  const KernelBuild kernel = load_kernel(root_, "stock");
+  EXPECT_THAT(possible_hz_of(kernel), testing::ElementsAre(100, 250, 300, 1000));
+  write_file(kernel.dir / "config", "CONFIG_HZ_250=y\nCONFIG_HZ=250\n");
+  EXPECT_THAT(possible_hz_of(kernel), testing::ElementsAre(250));
+}
+
 TEST_F(CustomKernels, ReasonsNameTheOption) {
   const KernelBuild kernel = load_kernel(root_, "stock");
   EXPECT_EQ(unmet_option_reason(kernel, {{"CONFIG_OFF", "y"}}),

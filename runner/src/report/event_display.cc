@@ -96,6 +96,8 @@ constexpr EventDisplayRule kRules[] = {
     {event_type::kCaseEnded, "", TimelineSymbol::step, "case ended: {verdict}"},
     {event_type::kIntervalMeasured, "ok=false", TimelineSymbol::bad, "{name}: {seconds} s, out of bounds"},
     {event_type::kIntervalMeasured, "", TimelineSymbol::good, "{name}: {seconds} s"},
+    {event_type::kSequenceStepJudged, "ok=false", TimelineSymbol::bad, "the nodes disagree with the model"},
+    {event_type::kSequenceStepJudged, "", TimelineSymbol::good, "the nodes agree with the model"},
     {event_type::kCaptureStarted, "", TimelineSymbol::hidden, ""},
     {event_type::kCaptureStopped, "", TimelineSymbol::hidden, ""},
     {event_type::kLinkPolicy, "drop=true", TimelineSymbol::fault, "drops {from} to {to}"},

@@ -19,11 +19,10 @@ constexpr std::array kSubjects{
     SubjectRow{
         "Membership",
         "Membership Agent Backends Controld Debugfs Events LateLinks Maps Mixed ModeGuard Mount Servers Walk"},
-    SubjectRow{
-        "Failover",
-        "Failover Dlm FileRecovery Locking Nemesis Power Recovery Remastering Scenario SpaceRecovery Sweep "
-        "Trigger Workload"},
-    SubjectRow{"Fencing", "Fencing DiskError Network NodeDeath NodePause Quorum"},
+    SubjectRow{"Failover",
+               "Failover Dlm FileRecovery Locking Power Recovery Remastering Scenario SpaceRecovery Sweep "
+               "Trigger Workload"},
+    SubjectRow{"Fencing", "Fencing DiskError Nemesis Network NodeDeath NodePause Quorum"},
     SubjectRow{"File system and storage",
                "Allocation Cost Entry ExtentTrees File Fuzz Gfs2 Layout Lvm Multipath Shared Storage Sync"},
     SubjectRow{"Self-tests of o2lab", "Audit Checkpoint NodeClock NodeSetup Reports Requirements"},

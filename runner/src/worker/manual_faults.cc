@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "caseapi/trigger_engine.h"
 #include "judge/audits.h"
+#include "nemesis/fault_sequence.h"
 #include "stack/stack.h"
 
 namespace o2lab {
@@ -180,6 +181,12 @@ std::string ManualFaults::inject_fault(const FaultRequest& request, const UserIn
     const NodeSet on = numbers_of(lab_.survivors());
     lab_.cut_power(request.percent.value_or(100) / 100);
     return text_of(request) + "; " + power_on_hint({on.begin(), on.end()}, caller);
+  }
+  if (request.name == "sequence") {
+    if (!active_faults_.empty())
+      fail(ErrorKind::input, "fault sequence: another fault is active: {}", caller.command("heal"));
+    run_requested_fault_sequence(lab_, request.text);
+    return "the nodes have decided as the model of o2cb allows";
   }
   if (request.name == "disk-grow") {
     lab_.grow_disk(*request.size, request.volume);

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "worker/schedule_shrinking.h"
 
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "base/installed.h"
+#include "base/shell_words.h"
+#include "stack/o2cb_files.h"
 
 namespace o2lab {
 
@@ -19,12 +21,26 @@ std::string rerun_command_for(const ScheduleRun& run) {
   return out;
 }
 
+std::string script_of_sequence(const Schedule& schedule, const CaseSpec& spec, const Topology& topology,
+                               const std::string& topology_name) {
+  const char* membership = topology.heartbeat_mode == HeartbeatMode::user ? "# Mode: user\n"
+                           : has_global_heartbeat(topology)               ? "# Heartbeat: global\n"
+                                                                          : "";
+  return fmt::format(
+      "#!/bin/bash\n# Nodes: {}\n# Volumes: {}\n{}# Topology: {}\n# Ready: heartbeat\n# Clock: auto\n# Timeout: 4h\nfault sequence --text {}\n",
+      spec.nodes, spec.volumes, membership, topology_name,
+      shell_quoted(fmt::format("\n{}\n", fmt::join(schedule.steps, "\n"))));
+}
+
 std::string shrink_result_message(const Schedule& original, const Schedule& smallest, bool repeatable,
                                   int tries, const std::string& command) {
   if (!repeatable)
     return fmt::format(
         "the failure did not come back in {} repetitions, the last with the same faults; again: {}", tries,
         command);
+  if (!smallest.steps.empty())
+    return fmt::format("the failure needs {} of {} steps ({} tries); again: {}\n{}", smallest.steps.size(),
+                       original.steps.size(), tries, command, fmt::join(smallest.steps, "\n"));
   std::string rounds;
   for (const ScheduleRound& round : smallest.rounds) rounds += (rounds.empty() ? "" : "; ") + describe(round);
   return fmt::format("of {} rounds of faults {} still fail in the same way after {} tries: {}; again: {}",

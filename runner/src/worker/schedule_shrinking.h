@@ -6,6 +6,7 @@
 #include <string>
 
 #include "base/paths.h"
+#include "caseapi/case_spec.h"
 #include "fault/schedule.h"
 #include "judge/failure_signature.h"
 
@@ -27,6 +28,10 @@ struct ScheduleRun {
 
 /// Returns the command that repeats the run: "o2lab run NAME --schedule FILE --seed N --kernel FLAVOUR".
 std::string rerun_command_for(const ScheduleRun& run);
+
+/// Returns a script case that runs the steps of `schedule` on the cluster of the case `spec`.
+std::string script_of_sequence(const Schedule& schedule, const CaseSpec& spec, const Topology& topology,
+                               const std::string& topology_name);
 
 /// Returns the message that reports the outcome of shrinking after `tries` reruns. `repeatable` means that
 /// `smallest` failed in the same way as the first run with `original`.

@@ -10,6 +10,7 @@
 
 #include "base/cpu_time.h"
 #include "base/every_second.h"
+#include "base/installed.h"
 #include "base/strings.h"
 #include "base/supervisor.h"
 #include "base/valid_text.h"
@@ -266,15 +267,25 @@ void Worker::save_and_shrink_schedule(const RegisteredCase& test_case, const Tri
     return fails_in_same_way(again, first);
   };
   const Schedule smallest = shrink(schedule, options.max_shrink_tries, fails_again);
-  if (tries == 0) return;
+  if (tries == 0 && (schedule.steps.empty() || options.max_shrink_tries == 0)) return;
   // If no smaller schedule failed, rerun the original one to find out whether the failure reproduces at all.
   const bool repeatable = smallest != schedule || fails_again(schedule);
   if (!repeatable && !can_continue()) return;
   const fs::path file = case_dir / "schedule-smallest.json";
   write_file(file, json_text(to_json(smallest), 2) + "\n");
-  const std::string command =
+  std::string command =
       rerun_command_for({test_case.full_name(), file, options.seed + trial.repetition, options.flavour,
                          options.topology.empty() ? kShortTimeoutsTopology : options.topology});
+  if (!smallest.steps.empty()) {
+    const fs::path script = case_dir / "sequence.sh";
+    const Topology topology = lab_.topology_for(test_case.spec);
+    const bool is_built_in = effective_topology_name(test_case.spec, options.topology) == topology.name;
+    write_file(script,
+               script_of_sequence(smallest, test_case.spec, topology,
+                                  is_built_in ? topology.name : fs::absolute(topology.file).native()));
+    result.artefacts.push_back({"shortest script", fs::relative(script, lab_.run_dir()).native()});
+    command = fmt::format("{} run {} --kernel {}", invoked_program_name(), script.native(), result.flavour);
+  }
   result.messages.push_back({shrink_result_message(schedule, smallest, repeatable, tries, command)});
 }
 

@@ -146,7 +146,7 @@ int fault_command(Args& args) {
       "For the fault kind expect-audit, the name of the consistency check (audit) that is expected to fail: fsck_clean, same_content_on_every_node, …");
   args.add(
       "--text", request.text,
-      "For the fault kinds expect-report and expect-audit: text that the expected kernel report or audit failure contains");
+      "For the fault kinds expect-report and expect-audit: text that the expected kernel report or audit failure contains. For sequence: the steps, one per line");
   args.add_flag("--no-mount", request.no_mount,
                 "For power-on and reset: boot the node and configure o2cb, but do not mount");
   add_lab_id_option(args, options.lab);
