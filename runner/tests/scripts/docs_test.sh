@@ -102,6 +102,11 @@ problems_of_table_of_pages() {
 }
 check_silent 'the indexes link to every page' problems_of_table_of_pages
 
+# shellcheck disable=SC2016 # Markdown
+example=$(sed -n '/^```cpp$/,/^```$/{/^```/!p}' README.md)
+is_example_current() { [[ $example == LAB_CASE* && $(<cases/o2cb/fencing.cc) == *"$example"* ]]; }
+check 'the case in README.md equals its source in cases/o2cb/fencing.cc' is_example_current
+
 # bugs.md is generated, and lab/docs/dev is for contributors.
 words=$(find README.md lab/docs -maxdepth 1 -name '*.md' ! -name bugs.md -exec cat {} + | wc -w)
 check "the manual for users has at most 25,000 words (it has $words)" test "$words" -le 25000
