@@ -33,7 +33,7 @@ class ReleasedFiles : public testing::TestWithParam<const char*> {
 
   const TemporaryDir dir_{testing::TempDir()};
 };
-INSTANTIATE_TEST_SUITE_P(Release, ReleasedFiles, testing::Values("be58cc3", "520bbca"));
+INSTANTIATE_TEST_SUITE_P(Release, ReleasedFiles, testing::Values("be58cc3", "520bbca", "6e9c787"));
 
 TEST_P(ReleasedFiles, PatternsStillMatchTheRecordedFailures) {
   std::vector<std::string> names;
@@ -67,7 +67,7 @@ TEST_P(ReleasedFiles, PatternsStillMatchTheRecordedFailures) {
       ADD_FAILURE() << "not covered: " << finding.text;
     ++by_bug;
   }
-  EXPECT_GT(by_entry, 0);
+  EXPECT_EQ(by_entry > 0, toml::parse(read_file(dir_.path() / "cases/expected.toml")).contains("expected"));
   EXPECT_GT(by_bug, 0);
 }
 

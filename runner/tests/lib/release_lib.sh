@@ -26,15 +26,16 @@ unpack_checkout() {
   find "$1/cases" -name expected.toml -exec sed -i 's/^expires = .*/expires = 2099-12-31/' {} +
 }
 
-# add_empty_builds DIR: creates empty kernels and an empty image with the hashes of the recorded runs. These suffice to resume a
-# run that has no cases left.
+# add_empty_builds DIR [RUN]: creates empty kernels and an empty image with the hashes of the recorded runs. These suffice to resume a
+# run that has no cases left. With RUN, only its hashes count: the hash of a kernel changes when deferred modules are built.
 add_empty_builds() {
-  local flavour hash
+  local flavour hash journals=("$1"/runs/*/progress.jsonl)
+  (($# == 1)) || journals=("$1/$2/progress.jsonl")
   while read -r flavour hash; do
     mkdir -p "$1/build/kernel/$flavour"
     touch "$1/build/kernel/$flavour/"{vmlinux,modules.erofs,release}
     echo "{\"hash\": \"$hash\"}" >"$1/build/kernel/$flavour/build.json"
-  done < <(head -qn 1 "$1"/runs/*/progress.jsonl | jq -r '.asked.kernels | to_entries[] | "\(.key) \(.value)"' | sort -u)
+  done < <(head -qn 1 "${journals[@]}" | jq -r '.asked.kernels | to_entries[] | "\(.key) \(.value)"' | sort -u)
   mkdir -p "$1/build/image/default"
   touch "$1/build/image/default/root.erofs"
   jq '{hash: .image_hash}' "$1/runs/passed/run.json" >"$1/build/image/default/image.json"

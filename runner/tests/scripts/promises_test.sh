@@ -49,7 +49,9 @@ stored_files() {
 
 # Checks that the release's scripts, bug.toml files and C++ cases load, and that its case names still exist in the current tree.
 recorded_cases() {
+  install -D -m 644 runs/history.db results/history.db # for the key last_seconds
   check_matches_recording list.json list --json
+  rm -r results
   check "$release: no script is left out" test ! -s "$tmp/err"
   check "$release: each case keeps its nodes, selection and part" \
     test -z "$(comm -23 <(case_settings printed/list.json) <(case_settings "$tmp/json"))"
@@ -77,6 +79,7 @@ recorded_runs() {
   cp -a runs before
   for run in passed filtered no-skips rate known failed; do
     code=$(<"printed/$run.exit")
+    add_empty_builds . "runs/$run"
     # A run on stock@none would build that kernel first.
     [[ $run == known ]] || check_o2lab "$code" 'nothing is left to run' run --resume "runs/$run"
     check_o2lab "$code" ' passed, ' report "runs/$run"
@@ -85,6 +88,7 @@ recorded_runs() {
     check_json_keeps keys "$run: verdict.json, timing.json" <(cat "before/$run"/cases/*/{verdict,timing}.json) <(cat merged/latest/cases/*/{verdict,timing}.json)
   done
   for run in interrupted killed; do check_o2lab 1 '^1 passed, ' merge "runs/$run" --results merged; done
+  [[ -e printed/bisect.exit ]] || return 0
   # The key is a hash over the patches of the series, which change. o2lab compares the key only after it has parsed the whole
   # file.
   jq '.asked.key = "other" | .asked.series = ""' before/bisect/bisect.json >runs/bisect/bisect.json
@@ -92,6 +96,7 @@ recorded_runs() {
 }
 
 recorded_night() {
+  add_empty_builds . runs/interrupted # recorded right after the night
   check_o2lab 0 '^shard 1: 1 cases' plan --shards 2 --out "$tmp/plan.json" Backends.SecondOneRegisters HeartbeatMode.RefusesEveryOtherWord
   check_json_keeps keys plan.json night/plan.json "$tmp/plan.json"
   check "$release: its plan is still valid" lab plan --check night/plan.json
@@ -102,6 +107,7 @@ recorded_night() {
 }
 
 recorded_nightly_directory() {
+  [[ -e printed/nightly.exit ]] || return 0
   cp nights/matrix.json "$tmp/matrix.json"
   check_script "$(<printed/nightly.exit)" '^main +0 +0 +1 +1 ' "$repository/lab/nightly/o2lab-nightly" report --dir nights --table nightly.table
   check_json_keeps values matrix.json "$tmp/matrix.json" nights/matrix.json
@@ -116,6 +122,7 @@ recorded_costs() {
 
 recorded_fuzz_run() {
   local folders=(runs/fuzz/findings/*)
+  [[ -e printed/fuzz.exit ]] || return 0
   check_o2lab 1 ' 1 failed' report runs/fuzz
   check_json_keeps values fuzz/results.json before/fuzz/results.json runs/fuzz/results.json
   cp -r "${folders[@]}" cases/bugs
@@ -194,7 +201,7 @@ fi
 while read -r command options; do
   lab help "$command" --all >"$tmp/help"
   missing=
-  for option in $options; do grep -qE -- "^ +(-[-a-z]+, *)*$option([ ,]|$)" "$tmp/help" || missing+=" $option"; done
+  for option in $options; do grep -qE -- "^ +(-[-a-zA-Z]+, *)*$option([ ,]|$)" "$tmp/help" || missing+=" $option"; done
   check "o2lab $command has its options" test -z "$missing"
 done < <(grep -v '^#' "$data/options")
 
@@ -213,7 +220,7 @@ check_o2lab 0 'case\.cc' new-bug name-lost-after-read-error
 make -C "$repository" -p help >"$tmp/targets"
 for target in deps kernel image runner test lab-test smoke night-builds lab-nightly judge-test morning-test try-test hosts-test packages posting \
   servers bench bench-peers format lint clean distclean all sanitizer-test ci-build ci-shard ci-report reproducer-test debug-test kvm-test \
-  container-test check-fixes bug-list browser debugger; do
+  container-test check-fixes bug-list browser debugger help-all unit release-check rebase; do
   check "make $target" grep -q "^$target:" "$tmp/targets"
 done
 for script in lab/{install-packages,choose-cases,record-times}.sh runner/tests/{browser,docs,planted,promises,robust}_test.sh \

@@ -26,6 +26,7 @@ replace_host_names() {
   find . -name history.db -type f | while read -r file; do
     sqlite3 "$file" "UPDATE runs SET host = 'lab-host', dir = replace(dir, '$work', '/srv/o2lab'),
       command = replace(replace(command, '$work', '/srv/o2lab'), '$checkout', '/srv/o2lab');
+      UPDATE kernels SET json = replace(replace(replace(json, '$work', '/srv/o2lab'), '$checkout', '/srv/o2lab'), '$HOME/.', '/home/o2lab/.');
       UPDATE cases SET reason = replace(reason, '$work', '/srv/o2lab'); VACUUM"
   done
 }
@@ -43,10 +44,10 @@ shrink_bundle() (
 )
 
 rm -rf archive
-mkdir -p archive/bundle
+mkdir -p nights archive/{bundle,nights}
 list_internal_cases >cases/internal
 {
-  find cases lab/*.toml try nightly.table printed/*.{exit,json} -type f ! -name '*.md' ! -name .shellcheckrc \
+  find cases lab/*.toml try nightly.table printed/*.{exit,json} -type f ! -name '*.md' ! -name '*-report.txt' ! -name .shellcheckrc \
     ! \( -name '*.h' ! -path 'cases/bugs/*' \) | grep -vxFf cases/internal
   find runs night ! -type d \( -type l -o -name '*.json' -o -name '*.jsonl' -o -name history.db -o -path '*/findings/*' \) ! -name heartbeat.json
   find nights \( -name roots -o -name cases \) -prune -o ! -type d ! -name '*.html' ! -name '*.xml' -print
@@ -54,7 +55,7 @@ list_internal_cases >cases/internal
 tar -xf runs/failed/cases/*/bundle.tar.zst --strip-components=1 -C archive/bundle
 cd archive
 # The events of these runs would take most of the space, and the other runs already cover the format.
-rm -f runs/{known,failed,try,bisect,costs,fuzz}/events.jsonl
+rm -f runs/{known,failed,try,bisect,costs,fuzz,sweep}/events.jsonl
 replace_host_names
 shrink_bundle
 tar -c --sort=name --owner=0 --group=0 --numeric-owner -- * | xz -9e >"$releases/$release.tar.xz"

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Makes runner/testdata/releases/COMMIT.tar.xz from real runs of a release. Boots nodes and builds modules.
 # Usage: record_release.sh CHECKOUT WORK_DIR
-# CHECKOUT contains the release with its program, the kernels stock and stock@none, and the default image, but no debug kernel.
+# CHECKOUT contains the release with its program, the kernel stock and the default image, but no debug kernel.
 # CHECKOUT is not modified. Steps that WORK_DIR records as done are not repeated.
 set -euo pipefail
 
@@ -14,6 +14,7 @@ mkdir -p "$2"
 cd "$2"
 work=$PWD
 export O2LAB_ROOT=$work XDG_STATE_HOME=$work/state O2LAB=$work/build/o2lab
+export O2LAB_KEEP_BUILDS=yes O2LAB_KEEP_CACHE=yes O2LAB_MINIMAL=yes
 if [[ ! -e build ]]; then
   git -C "$checkout" archive HEAD cases images kernel-config lab | tar -x
   mkdir build printed runs
@@ -95,8 +96,9 @@ record killed stop killed KILL
 record list.json build/o2lab list --json
 record doctor.json build/o2lab doctor --json
 record try.json try_patch
-record bisect run bisect bisect "$one" --find fix --parts --good 04 --bad 03
+record bisect run bisect bisect "$two" --find fix --parts --good 10 --bad 09
 record fuzz run fuzz fuzz --kernel stock@none --seed 1 --time 2m --until-fail --jobs 1
+record sweep run sweep sweep LockUser --points 'CONVERT_LOCK-reply-flock' --jobs 1
 record nightly nightly
 
 exec "$tools/pack_release.sh" "$checkout"
