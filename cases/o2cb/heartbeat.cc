@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "disk_case.h"
+#include "stack/o2cb_script.h"
 
 namespace o2lab {
 namespace heartbeat_cases {
@@ -49,6 +50,26 @@ LAB_CASE(Heartbeat, KilledNodeIsDeclaredDownInTime, OnStack("o2cb"),
                  down.at - *last_write,
                  between(lab.topology().dead_time() - 500ms, lab.topology().dead_latest() + kHostSlack));
   }
+}
+
+LAB_CASE(
+    Heartbeat, RemovedPeerIsStillDeclaredDown, OnStack("o2cb"), Nodes(2), Volumes(2), Until(Ready::heartbeat),
+    Guards(
+        "a peer that was removed from the configuration is declared down when it dies, even if one of its two regions has stopped since")) {
+  Node& survivor = lab.node(1);
+  const std::string peer = o2cb_script::cluster_dir(lab.topology()) + "/node/node2";
+  const size_t before = lab.events().position();
+  // A connection pins the configfs item of its peer.
+  const Undo reset = lab.reset_connections(2, 1);
+  lab.wait_until("node 1 to remove node 2 from its configuration", 30s, [&] {
+    const std::string result = lab.calls(survivor).rmdir(peer);
+    return PredicateResult{result == "ok", result};
+  });
+  lab.o2cb().stop_heartbeat(survivor, 1);
+  EXPECT_EQ(lab.o2cb().live_nodes(survivor), (NodeSet{1, 2})) << "node 2 still writes to the first region";
+  lab.kill(lab.node(2));
+  lab.wait_node_event(1, 2, "down", before, lab.topology().dead_latest() + 10s);
+  EXPECT_EQ(lab.o2cb().live_nodes(survivor), NodeSet{1});
 }
 
 LAB_CASE(Heartbeat, RegionOnDiskNamesTheMountedNodes, OnStack("o2cb"),
