@@ -109,7 +109,10 @@ LAB_CASE(
     Guards(
         "the local flag of a node with a mounted volume cannot be cleared, so that it keeps its heartbeat and can fence itself")) {
   const std::string local = o2cb_script::cluster_dir(lab.topology()) + "/node/node1/local";
-  EXPECT_EQ(lab.calls(lab.node(1)).write(local, "0"), "EBUSY");
+  const std::string result = lab.calls(lab.node(1)).write(local, "0");
+  // A mounted node that has lost its number would go on to fail in many different ways.
+  if (result == "ok") lab.kill(lab.node(1));
+  ASSERT_EQ(result, "EBUSY") << "clearing the local flag returned " << result;
   EXPECT_EQ(lab.calls(lab.node(1)).read(local), "1\n");
   expect_writable(lab);
 }

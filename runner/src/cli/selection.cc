@@ -19,6 +19,7 @@
 #include "cli/command.h"
 #include "cli/gtest_flags.h"
 #include "cli/inputs.h"
+#include "cli/mainline_cases.h"
 #include "kernel/builds.h"
 #include "kernel/kernel_ref.h"
 #include "kernel/node_builds.h"
@@ -197,8 +198,9 @@ std::string missing_part_skip_reason(const RunOptions& run_options, const CaseSp
   const std::string& flavour = effective_flavour(spec, run_options.flavour);
   if (!is_kernel_available(run_options, flavour)) return "";
   const KernelBuild kernel = load_kernel(run_options.repository, flavour);
-  const std::string reason = missing_part_reason(kernel, tested_part(kernel, spec));
-  return reason.empty() ? missing_part_reason(kernel, spec.from_part) : reason;
+  std::string reason = missing_part_reason(kernel, tested_part(kernel, spec));
+  if (reason.empty()) reason = missing_part_reason(kernel, spec.from_part);
+  return reason.empty() || tests_recorded_mainline_bug(run_options.repository, spec) ? "" : reason;
 }
 
 std::string case_skip_reason(const RunOptions& run_options, const CaseSpec& spec) {

@@ -13,6 +13,7 @@
 #include "bugs/expected_failures.h"
 #include "caseapi/case_stacks.h"
 #include "cli/case_requirements.h"
+#include "cli/mainline_cases.h"
 #include "cli/prepare_run.h"
 #include "cli/selection.h"
 #include "cli/setting_options.h"
@@ -77,6 +78,7 @@ int run_cases(const RunArguments& given, const StopFd& stop) {
   assign_kernels_with_options(options.run, cases_selected_by(options), stop);
   if (!options.build_only) check_host_for_run(options.run);
   build_for_arguments(options, stop);
+  assign_lockdep_kernel(options.run, cases_selected_by(options));
   assign_kernels_with_modules(options.run, options, stop);
   build_layers_for_cases(options.run, cases_selected_by(options), stop);
   if (options.build_only) return 0;

@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "cli/mainline_cases.h"
+
+#include <algorithm>
+
+#include "base/once_cache.h"
+#include "bugs/bug.h"
+#include "caseapi/case_stacks.h"
+#include "caseapi/series_parts.h"
+#include "kernel/custom_kernels.h"
+#include "kernel/kernel_ref.h"
+
+namespace o2lab {
+
+bool tests_recorded_mainline_bug(const fs::path& repository, const CaseSpec& spec) {
+  std::set<std::string> parts{spec.part, spec.from_part};
+  parts.erase("");
+  if (parts != std::set<std::string>{series_part::kGeneralFixesPart}) return false;
+  static OnceCache<fs::path, std::vector<Bug>> bugs;
+  const std::string name = spec.suite + "." + spec.name;
+  return std::ranges::any_of(bugs.get(repository, load_valid_bugs),
+                             [&](const Bug& bug) { return bug.affects_case(name); });
+}
+
+bool can_use_lockdep_of_run(const RunOptions& run, const CaseSpec& spec) {
+  const KernelRef kernel(run.flavour);
+  return spec.flavour == "debug" && (kernel.is_external() || kernel.is_custom()) &&
+         kernel_is_built(run.repository, run.flavour) &&
+         unmet_option_reason(load_kernel(run.repository, run.flavour), {{"CONFIG_PROVE_LOCKING", "y"}})
+             .empty() &&
+         tests_recorded_mainline_bug(run.repository, spec);
+}
+
+void assign_lockdep_kernel(const RunOptions& run, const std::vector<const RegisteredCase*>& cases) {
+  for (const RegisteredCase* one : cases)
+    if (can_use_lockdep_of_run(run, one->spec)) modify_case(one->full_name(), OnKernel(run.flavour));
+}
+
+}  // namespace o2lab
