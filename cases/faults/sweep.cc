@@ -2,6 +2,8 @@
 // The scenarios of `o2lab sweep`, and tests of the triggers.
 #include <gtest/gtest.h>
 
+#include "bugs/kernel_bugs.h"
+#include "caseapi/recovery_master.h"
 #include "caseapi/series_parts.h"
 #include "caseapi/triggers.h"
 #include "sweep/scenarios.h"
@@ -50,21 +52,37 @@ void add(const Scenario& scenario, const char* suffix, const std::vector<CaseOpt
   return true;
 }();
 
-void run_point(Lab& lab, CaseBody scenario, const FaultTrigger& trigger) {
-  lab.kill_at(trigger.recovered_by(NodeRole::receiver()).in_section(), NodeRole::sender());
+/// Unpatched kernels have no user mode. The choice of the recovery master needs a long dead time.
+void with_disk_heartbeat(CaseSpec& spec) {
+  OnStack("o2cb")(spec);
+  OnTopology("kernel-defaults")(spec);
+  FromPart(series_part::kGeneralFixesPart)(spec);
+}
+
+/// On a kernel that may have one of `bugs`, the scenario runs without the triggered death. These bugs end in
+/// hangs, during which a node can spin for minutes.
+void run_point(Lab& lab, CaseBody scenario, const FaultTrigger& trigger,
+               const std::vector<std::string>& bugs) {
+  for (const std::string& bug : bugs)
+    if (avoid_known_bug(lab, bug)) return scenario(lab);
+  const NodeRole master =
+      recovery_master_error(lab, NodeRole::receiver()).empty() ? NodeRole::receiver() : NodeRole::all();
+  lab.kill_at(trigger.recovered_by(master).in_section(), NodeRole::sender());
   scenario(lab);
 }
 
 LAB_CASE(
-    SweepPoint, RecoveryMasterDiesBetweenTwoFinalizeMessages, Nodes(4), in_user_mode,
+    SweepPoint, RecoveryMasterDiesBetweenTwoFinalizeMessages, Nodes(4), with_disk_heartbeat,
     Guards(
         "a lock keeps one master and one holder if the recovery master dies after it has informed only one peer")) {
-  run_point(lab, recovery_scenario, before_message("FINALIZE_RECO").with("stage=1").nth(2));
+  run_point(lab, recovery_scenario, before_message("FINALIZE_RECO").with("stage=1").nth(2),
+            {"master-dies-in-finalize", "recovery-lock-owner-dies"});
 }
 
-LAB_CASE(SweepPoint, MigrationTargetDiesDuringAnUnmount, Nodes(4), in_user_mode,
+LAB_CASE(SweepPoint, MigrationTargetDiesDuringAnUnmount, Nodes(4), with_disk_heartbeat,
          Guards("a node that unmounts can recover the peer to which it was migrating a lock")) {
-  run_point(lab, unmount_scenario, before_message("MIG_LOCKRES").reply().with("class=flock"));
+  run_point(lab, unmount_scenario, before_message("MIG_LOCKRES").reply().with("class=flock"),
+            {"leaving-node-leads-recovery", "migration-target-dies"});
 }
 
 LAB_CASE(
