@@ -9,6 +9,7 @@
 
 #include "base/strings.h"
 #include "judge/heartbeat_record.h"
+#include "judge/late_fence.h"
 #include "judge/timeline.h"
 #include "judge/unjudged_deaths.h"
 #include "storage/volume_devices.h"
@@ -287,6 +288,13 @@ AuditResult audit_down_nodes_stopped_heartbeating(const std::vector<Event>& time
           "node{} wrote no heartbeat for {:.3f} s although no fault was in force, until node{} declared it down in region {} at {}",
           down.node, to_seconds(best->silent), down.observer, down.region, when));
     }
+  }
+  for (const LateFence& late : find_late_fences(timeline, record, regions)) {
+    result.wrong_since.push_back(late.evicted_at);
+    result.findings.push_back(fmt::format(
+        "node{} fenced itself {:.3f} s after node{} had evicted it: its write timeout of {:.0f} s fired after {:.3f} s",
+        late.node, to_seconds(late.fenced_at - late.evicted_at), late.evicted_by, to_seconds(late.timeout),
+        to_seconds(late.elapsed)));
   }
   result.looked_at = fmt::format("{} down events in {} regions", judged, disks.size());
   if (not_judged > 0) result.looked_at += fmt::format("; {} could not be judged", not_judged);

@@ -28,7 +28,7 @@ inline constexpr const char* kDownNodeStoppedHeartbeatAuditName = "a_node_called
 /// If B was silent, A may have read the block at most dead threshold + 2 times. More reads mean that A
 /// noticed too late, however slow the host is. B must also have stopped, or have been under a fault that
 /// ended at most `kMaxFaultEffectDelay` before its last heartbeat. Otherwise B's heartbeat stopped for no
-/// reason.
+/// reason. If B fenced itself only after its eviction, that is a finding too; see find_late_fences().
 ///
 /// Not judged, but counted in `looked_at`: events from before the case (restored from a checkpoint), events
 /// that A's clock cannot place, nodes A with a clock fault, nodes B without a recorded heartbeat, regions on

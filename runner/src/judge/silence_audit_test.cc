@@ -4,6 +4,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <utility>
+
 #include "judge/heartbeat_record.h"
 
 namespace o2lab {
@@ -189,6 +192,89 @@ TEST(SilenceAudit, CountsEventsThatCannotBeJudged) {
   Lab stepped;
   stepped.beats(2, 30).reads_block(2.5, 31).event(3, 1, "fault", "clock_step").down(20.502);
   EXPECT_EQ(stepped.audit().outcome, Outcome::skip);
+}
+
+/// Node 2 writes its last heartbeat at 10 s, so its write timeout is due at 16 s and its dead time ends at 18
+/// s.
+class LateFenceAudit : public testing::Test {
+ protected:
+  LateFenceAudit() { lab_.beats(2, 10).event(11, 2, event_source::kDisk, "disk_fault_on"); }
+  void add(double t, int node, EventType type, nlohmann::json fields = nlohmann::json::object()) {
+    lab_.event(t, node, type.source, type.kind, std::move(fields));
+  }
+  void line(double t, int node, const std::string& text) {
+    add(t, node, event_type::kConsoleLine, {{"text", text}});
+  }
+  void evict(double t, int node = 2) {
+    line(t, 1, "o2cb: o2dlm has evicted node " + std::to_string(node) + " from domain A");
+  }
+  /// Returns the findings if node 2 logs its write timeout at `t`, and then dies.
+  std::vector<std::string> findings(double t = 22.01, int elapsed_ms = 12000,
+                                    const char* cause = "disk_timeout") {
+    const Lab before = lab_;
+    line(t, 2, "Heartbeat write timeout to device sda after " + std::to_string(elapsed_ms) + " milliseconds");
+    add(t + 0.1, 2, event_type::kNodeDied, {{"cause", cause}});
+    std::ranges::stable_sort(lab_.events, {}, &Event::at);
+    return std::exchange(lab_, before).audit().findings;
+  }
+  Lab lab_;
+};
+
+TEST_F(LateFenceAudit, FindsFenceAfterEvictionOnce) {
+  evict(19);
+  evict(20);
+  EXPECT_THAT(
+      findings(),
+      ElementsAre(
+          "node2 fenced itself 3.001 s after node1 had evicted it: its write timeout of 6 s fired after 12.000 s"));
+  EXPECT_THAT(findings(22.01, 12000, "quorum"), IsEmpty()) << "the timeout of one region was not fatal";
+}
+
+TEST_F(LateFenceAudit, AcceptsFenceBeforeEviction) {
+  evict(19);
+  EXPECT_THAT(findings(18.51, 8500), IsEmpty());
+  EXPECT_THAT(findings(22.01, 8500), IsEmpty()) << "only the console line was late";
+}
+
+TEST_F(LateFenceAudit, NeedsAnEvictionOfThatNode) {
+  lab_.reads_block(2.5, 19).down(18.502);
+  evict(19, 21);
+  EXPECT_THAT(findings(), IsEmpty());
+}
+
+TEST_F(LateFenceAudit, IgnoresEvictionWithinTheDeadTime) {
+  evict(17.9);
+  EXPECT_THAT(findings(), IsEmpty());
+}
+
+TEST_F(LateFenceAudit, IgnoresNodeThatKeptWriting) {
+  evict(19);
+  lab_.beats(12, 20);
+  EXPECT_THAT(findings(), IsEmpty());
+}
+
+TEST_F(LateFenceAudit, IgnoresExtendedTimeout) {
+  evict(19);
+  for (const char* text : {"o2hb: all nodes hb write hung, maybe region A (sda) is down.",
+                           "o2hb: negotiate timeout approved by master node on region A (sda)."}) {
+    line(15, 2, text);
+    EXPECT_THAT(findings(), IsEmpty()) << text;
+    lab_.events.back().at = at(9);
+    EXPECT_EQ(findings().size(), 1u) << "a later heartbeat has armed the timeout again";
+  }
+}
+
+TEST_F(LateFenceAudit, IgnoresNodeThatWasPausedDuringTheTimeout) {
+  evict(19);
+  add(3, 2, event_type::kNodePaused);
+  add(4, 2, event_type::kNodeResumed);
+  add(12, 3, event_type::kNodePaused);
+  add(12, 0, event_type::kNetworkFault);
+  lab_.beats(40, 44);  // the next boot
+  EXPECT_EQ(findings().size(), 1u);
+  add(12, 2, event_type::kNodePaused);
+  add(22, 2, event_type::kNodeResumed);
+  EXPECT_THAT(findings(), IsEmpty());
 }
 
 }  // namespace silence_audit_test
