@@ -27,6 +27,7 @@
 #include "stack/mkfs_command.h"
 #include "worker/artefacts.h"
 #include "worker/lab_control.h"
+#include "worker/mutant_switch.h"
 
 namespace o2lab {
 
@@ -195,7 +196,7 @@ CaseResult CaseAttempt::run(const RegisteredCase& test_case, const fs::path& cas
   bool brought_up = false;
   std::string skip_reason;
   CaseSpec audited = spec;
-  failure_state_dir_ = case_dir;
+  if (!tests_mutants(result.flavour)) failure_state_dir_ = case_dir;
   run_and_record_errors([&] {
     const Topology topology = lab_.topology_for(spec);
     result.cluster = cluster_settings(topology, spec.nodes);
@@ -266,6 +267,7 @@ void CaseAttempt::audit_passed_case(const CaseSpec& spec, AuditContext& context,
 bool CaseAttempt::audit_failed_case(const CaseSpec& spec, AuditContext& context, bool brought_up) {
   const auto skip_reason = [&]() -> std::string {
     if (lab_.interrupted()) return "the run was interrupted";
+    if (tests_mutants(lab_.options().flavour)) return "a mutant is on";
     if (std::string reason = no_audit_reason(spec); !reason.empty()) return reason;
     CaseResult so_far;
     context.record.copy_to(so_far);

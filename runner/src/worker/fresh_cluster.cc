@@ -13,6 +13,7 @@
 #include "stack/checkpoint_key.h"
 #include "stack/stack.h"
 #include "worker/checkpoint_builder.h"
+#include "worker/mutant_switch.h"
 
 namespace o2lab {
 
@@ -97,6 +98,7 @@ bool FreshCluster::prepare_for_case(const CaseSpec& spec) {
 void FreshCluster::power_off() {
   live_cluster_.destroy_cluster();
   if (restored_checkpoint_ && evidence_.record.failed() && !lab_.interrupted() &&
+      !tests_mutants(lab_.options().flavour) &&
       has_unfinished_restart_from_base(lab_.events(), restore_position_)) {
     fmt::print(
         stderr,
@@ -211,19 +213,24 @@ std::string FreshCluster::bring_up(const CaseSpec& spec, const fs::path& dir,
   ClusterPlan plan = lab_.cluster_plan_for(spec, dir);
   if (from) plan.bases = bases_for_restarts(from->checkpoint, spec, plan);
   live_cluster_.create_cluster(plan);
-  if (from) {
+  if (from && tests_mutants_from_load(plan.kernel->flavour)) {
+    restore_position_ = lab_.events().position();
+    restored_checkpoint_ = std::move(from);  // only its bases are used
+  } else if (from) {
     try {
-      if (restore(spec, *from, delay_seed)) {
-        restored_checkpoint_ = std::move(from);
-        return restored_checkpoint_->checkpoint.dir.filename();
-      }
+      if (restore(spec, *from, delay_seed)) restored_checkpoint_ = std::exchange(from, std::nullopt);
     } catch (const Error&) {
       if (!lab_.interrupted()) discard(from);  // the checkpoint may be damaged
       throw;
     }
+    if (restored_checkpoint_) {
+      switch_mutants(live_cluster_.cluster());
+      return restored_checkpoint_->checkpoint.dir.filename();
+    }
     discard(from);
     live_cluster_.create_cluster(lab_.cluster_plan_for(spec, dir));
   }
+  switch_mutants(live_cluster_.cluster());
   live_cluster_.boot_to_ready_state(spec);
   return {};
 }

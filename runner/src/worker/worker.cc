@@ -23,6 +23,7 @@
 #include "kernel/kernel_ref.h"
 #include "worker/attempt.h"
 #include "worker/json_lines.h"
+#include "worker/mutant_switch.h"
 #include "worker/schedule_shrinking.h"
 
 namespace o2lab {
@@ -235,7 +236,7 @@ std::string Worker::reason_to_retry_after_race(const CaseResult& result, std::ve
 }
 
 std::string Worker::reason_to_retry(const CaseResult& result, bool first) {
-  if (!can_continue() || is_refused_setup(result)) return {};
+  if (!can_continue() || is_refused_setup(result) || tests_mutants(result.flavour)) return {};
   const ClockSpeed pace = lab_.clock() != nullptr ? lab_.clock()->clock_speed() : ClockSpeed();
   std::string doubt = clock_lag_reason(result, pace, clock_lag_);
   if (!doubt.empty()) {
