@@ -4,7 +4,7 @@
 # Usage: variant.sh FLAVOUR@NAME [LINK]
 # NAME is the last part of the series to apply, `fixes` for only the fixes, `none` for the unpatched source, `core` or `full`
 # for the source of that DKMS package, or the name of a patch in planted/ (without .patch) to apply after the series. none-PATCH
-# applies such a patch to the unpatched source.
+# applies such a patch to the unpatched source. `mutants` is the kernel of mutants/mutants.sh.
 # See build.sh for the environment variables.
 set -euo pipefail
 
@@ -21,6 +21,10 @@ if [[ -f $here/planted/$name.patch ]]; then
   unset SERIES_END
 elif [[ -f $here/planted/${name#none-}.patch ]]; then
   export PATCHES=$here/planted/${name#none-}.patch SERIES_END=none
+elif [[ $name == mutants ]]; then
+  export PATCHES=${here%/*}/build/mutants/mutants.patch
+  [[ -f $PATCHES ]] || die 2 "$1: the patch has not been generated: run kernel-config/mutants/mutants.sh build"
+  unset SERIES_END
 else
   export SERIES_END=$name
 fi

@@ -58,8 +58,10 @@ o2lab_test(report-layout scripts 600 runner/tests/scripts/browser_test.sh --opti
 o2lab_test(installed scripts 600 runner/tests/scripts/installed_test.sh)
 o2lab_test(compile-releases scripts 1200 ninja -C build/runner --quiet releases)
 o2lab_test(releases scripts 600 runner/tests/scripts/promises_test.sh AFTER compile-releases)
+o2lab_test(compile-mutation-tool scripts 600 ninja -C build/runner --quiet o2mutants)
+o2lab_test(mutation-tool scripts 300 runner/tests/scripts/mutants_test.sh AFTER compile-mutation-tool)
 # Two ninja processes must not work in one build directory.
-set_tests_properties(compile-runner-tests compile-releases PROPERTIES RESOURCE_LOCK build/runner)
+set_tests_properties(compile-runner-tests compile-releases compile-mutation-tool PROPERTIES RESOURCE_LOCK build/runner)
 
 o2lab_test(cases-on-debian nodes 2400 build/o2lab run --kernel debian --selection lab-test --jobs auto SIGNAL INT)
 # On a new machine, kernel-scripts skips this test, because no kernel source has been downloaded yet.

@@ -10,7 +10,7 @@ base=${1:-$(git merge-base HEAD origin/main 2>/dev/null || git merge-base HEAD m
 [[ $(git rev-parse "$base") != $(git rev-parse HEAD) ]] || base=$(git rev-parse --verify -q 'HEAD~1') || exit 0
 
 mapfile -t files < <({ git diff --name-only --diff-filter=d "$base"; git ls-files -o --exclude-standard; } |
-  grep -E '^(runner/src|cases)/.*\.cc$' | sort -u)
+  grep -E '^(runner/src|runner/mutants|cases)/.*\.cc$' | sort -u)
 ((${#files[@]} > 0)) || exit 0
 cmake -S runner -B build/lint -G Ninja -DO2LAB_PCH=OFF -DO2LAB_TOGETHER=OFF >/dev/null
 printf 'clang-tidy: %d files changed since %s\n' "${#files[@]}" "$(git describe --always "$base")"
