@@ -31,6 +31,33 @@ std::string recent_changes(std::span<const FuzzCall> calls) {
   return out;
 }
 
+/// Runs one part of `program`. Returns false at the first finding, which fails the case.
+bool run_and_judge_calls(Lab& lab, FuzzExecutors& executors, const FuzzProgram& program,
+                         std::span<const FuzzCall> calls, std::ostream& log) {
+  FuzzModel model(program.volume, /*may_be_full=*/false, /*is_stand_in=*/false);
+  for (size_t done = 0; done < calls.size();) {
+    std::vector<FuzzCallResult> results;
+    try {
+      executors.run(first_batch(calls.subspan(done)), results);
+    } catch (const Error&) {
+      log << trace_line(executors.unanswered_call(), nullptr);
+      lab.record().set_step(text_of(executors.unanswered_call()));
+      throw;
+    }
+    for (const FuzzCallResult& result : results) {
+      const FuzzCall& call = calls[done++];
+      log << trace_line(call.operation, &result);
+      model.apply(call, result);
+      for (const FuzzFinding& finding : model.take_findings())
+        if (!excuse_known_wrong_time(lab, program, finding)) {
+          lab.fail_with_data_corruption(finding.text() + recent_changes(calls.first(done)));
+          return false;
+        }
+    }
+  }
+  return true;
+}
+
 }  // namespace
 
 FuzzReplay replay_fuzz_program(Lab& lab, const FuzzProgram& program) {
@@ -70,29 +97,15 @@ void run_fuzz_program_on_mounted_volume(Lab& lab, FuzzProgram program) {
   const fs::path& dir = lab.cluster().plan().log_dir;
   write_file(dir / "program.txt", text_of(program));
   std::ofstream log(dir / "calls.log");
-  const std::vector<FuzzCall> all = expand_program(program.operations, program.volume, 1);
-  const std::span<const FuzzCall> calls = all;
   FuzzExecutors executors(lab, 0);
-  FuzzModel model(program.volume, /*may_be_full=*/false, /*is_stand_in=*/false);
-  for (size_t done = 0; done < calls.size();) {
-    std::vector<FuzzCallResult> results;
-    try {
-      executors.run(first_batch(calls.subspan(done)), results);
-    } catch (const Error&) {
-      log << trace_line(executors.unanswered_call(), nullptr);
-      lab.record().set_step(text_of(executors.unanswered_call()));
-      throw;
-    }
-    for (const FuzzCallResult& result : results) {
-      const FuzzCall& call = calls[done++];
-      log << trace_line(call.operation, &result);
-      model.apply(call, result);
-      for (const FuzzFinding& finding : model.take_findings())
-        if (!excuse_known_wrong_time(lab, program, finding))
-          return lab.fail_with_data_corruption(finding.text() + recent_changes(calls.first(done)));
-    }
+  int64_t directory = 0;
+  size_t call_count = 0;
+  for (const std::vector<FuzzOperation>& part : split_into_parts(program.operations)) {
+    const std::vector<FuzzCall> calls = expand_program(part, program.volume, ++directory);
+    if (!run_and_judge_calls(lab, executors, program, calls, log)) return;
+    call_count += calls.size();
   }
-  lab.record().add_metric("fuzz_calls", static_cast<double>(calls.size()));
+  lab.record().add_metric("fuzz_calls", static_cast<double>(call_count));
 }
 
 }  // namespace o2lab
