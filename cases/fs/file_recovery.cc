@@ -54,12 +54,9 @@ LAB_CASE(
   expect_same_data(lab, lab.node(1).sh(checksum_command), before, "the files as node 1 sees them");
 }
 
-LAB_CASE(
-    FileRecovery, SamePeerRecoversAgainAndAgain, Nodes(2),
-    Guards(
-        "a node that recovers the same peer repeatedly replays the current content of its journal, not a cached copy")) {
+void kill_and_recover_same_peer(Lab& lab, int deaths) {
   std::string wanted;
-  for (const int incarnation : {1, 2, 3}) {
+  for (int incarnation = 1; incarnation <= deaths; ++incarnation) {
     if (incarnation > 1) restart_and_mount(lab, 2);
     // Node 1 does not read the files before the death, so the changes exist only in the journal of node 2.
     lab.node(2).sh(
@@ -71,6 +68,18 @@ LAB_CASE(
     expect_same_data(lab, lab.node(1).sh("cd /mnt; for n in $(cat lives); do tail -n 1 life$n; done"), wanted,
                      "the last line that node 2 wrote in each life");
   }
+}
+
+LAB_CASE(
+    FileRecovery, SamePeerRecoversAgainAndAgain, Nodes(2),
+    Guards(
+        "a node that recovers the same peer repeatedly replays the current content of its journal, not a cached copy")) {
+  kill_and_recover_same_peer(lab, 2);
+}
+
+LAB_CASE(FileRecovery, SamePeerIsRecoveredThreeTimes, Nodes(2), Nightly(),
+         Guards("a node that recovers the same peer three times loses no synced data of that peer")) {
+  kill_and_recover_same_peer(lab, 3);
 }
 
 /// A process on a node that takes and releases an flock on a shared file. Lines on its stdin control it.

@@ -37,9 +37,7 @@ node1 copy-range s/d source=a offset=16384 length=4096 from=8192
                                                             << runner.last_trace();
 }
 
-LAB_CASE(
-    Fuzz, FixedProgramsMatchTheModel, OnFileSystem("ocfs2"), ForFuzzing(),
-    Guards("a fixed set of random programs gives the results of a POSIX file system on several formats")) {
+void run_fixed_programs(Lab& lab, int programs_per_volume) {
   // The result of a case in the quick selection must not depend on chance. So the seed is fixed, and nothing
   // runs concurrently or crashes.
   const FuzzMix mix{.excluded = {Op::aio_write, Op::held_write, Op::disturb, Op::fail_reads, Op::power_cut,
@@ -53,7 +51,19 @@ LAB_CASE(
                                   .detail = R"( [+-]?[0-9]{1,4}\.[0-9]{3} s )"};
   expect_optional_calls_to_work(lab);
   fuzz_in_case(lab, {.seed = 1, .volumes = 6, .ignored = {recent_times}},
-               {.mix = mix, .programs_per_volume = 12});
+               {.mix = mix, .programs_per_volume = programs_per_volume});
+}
+
+LAB_CASE(
+    Fuzz, FixedProgramsMatchTheModel, OnFileSystem("ocfs2"), ForFuzzing(),
+    Guards("a fixed set of random programs gives the results of a POSIX file system on several formats")) {
+  run_fixed_programs(lab, 2);
+}
+
+LAB_CASE(
+    Fuzz, ManyFixedProgramsMatchTheModel, OnFileSystem("ocfs2"), ForFuzzing(), Nightly(),
+    Guards("twelve fixed random programs on each of six formats give the results of a POSIX file system")) {
+  run_fixed_programs(lab, 12);
 }
 
 LAB_CASE(

@@ -47,17 +47,20 @@ void add_for_file(ProgramVolume& volume, int node, const char* file, const std::
     volume.add("node{} {}", node, line.replace(line.find('@'), 1, file));
 }
 
-void move_data(ProgramVolume& volume) {
+/// Applies each change to the next `states_per_change` start states.
+void move_data(ProgramVolume& volume, size_t states_per_change) {
+  size_t state = 0;
   int node = 1;
   for (std::string change : kDataChanges) {
     if (change.starts_with("punch") && volume.avoids("punch-in-inline-file-fails"))
       change.replace(0, change.find('\n'), "punch @ offset=50 length=500");
     // One node has cached each file in its old layout when the other changes that.
     const auto for_each_file = [&](int by, const std::string& lines) {
-      for (const char* file : kFuzzFileNames) add_for_file(volume, by, file, lines);
+      for (size_t i = 0; i < states_per_change; ++i) add_for_file(volume, by, kFuzzFileNames.at(i), lines);
     };
-    for (size_t i = 0; i < kStartStates.size(); ++i)
-      add_for_file(volume, node, kFuzzFileNames.at(i), "chown @ uid=1000\n" + kStartStates[i]);
+    for (size_t i = 0; i < states_per_change; ++i)
+      add_for_file(volume, node, kFuzzFileNames.at(i),
+                   "chown @ uid=1000\n" + kStartStates[state++ % kStartStates.size()]);
     for_each_file(3 - node, change + "\ncheck @");
     for_each_file(node, "check @ by-descriptor=1\n" + std::string(kReturnToInode));
     volume.run("data leaves the inode: " + first_line(change));
@@ -130,14 +133,11 @@ getfacl -cn inherited inherited/*70 | grep :7:r; ls inherited | wc -l; readlink 
                    "attributes, ACL entries, number of names and bytes of the symlinks");
 }
 
-LAB_CASE(
-    LayoutChanges, AttributesAndDataSurviveEachOthersMoves, OnFileSystem("ocfs2"), ForFuzzing(),
-    Guards(
-        "data, extended attributes, ACLs and quotas stay correct when data or an attribute moves into or out of the inode")) {
+void change_layouts(Lab& lab, size_t states_per_change) {
   ProgramVolume volume(lab, "nodes=2 block=1024 features=refcount,usrquota options=usrquota");
   ReachedTracepoints reached(lab.node(1), {{"xattr_create_index_block"}, {"divide_xattr_bucket_begin"}});
   ReachedTracepoints compacted(lab.node(2), {{"defrag_xattr_bucket"}, {"dx_dir_format_cluster"}});
-  move_data(volume);
+  move_data(volume, states_per_change);
   fill_extent_list(volume);
   std::mt19937_64 random(1);  // the result must not depend on chance
   for (const int others : {0, 14}) move_attributes(volume, others, random);
@@ -147,6 +147,20 @@ LAB_CASE(
   compacted.expect_all();
   volume.excuse_fsck_codes_of("attribute-total");
   volume.check_and_remove_all();
+}
+
+LAB_CASE(
+    LayoutChanges, AttributesAndDataSurviveEachOthersMoves, OnFileSystem("ocfs2"), ForFuzzing(),
+    Guards(
+        "data, extended attributes, ACLs and quotas stay correct when data or an attribute moves into or out of the inode")) {
+  change_layouts(lab, 2);
+}
+
+LAB_CASE(
+    LayoutChanges, DataLeavesEachLayoutInEachWay, OnFileSystem("ocfs2"), ForFuzzing(), Nightly(),
+    Guards(
+        "data and attributes stay correct for each combination of an inode's layout and a change that moves its data")) {
+  change_layouts(lab, kStartStates.size());
 }
 
 }  // namespace layout_change_cases

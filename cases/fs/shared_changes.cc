@@ -20,22 +20,23 @@ struct CoherencyTest {
   const char* expected;  ///< expected output of `inspect` after the change
 };
 
+// The commands are written for sh, because starting bash for each of them is slow under emulation.
 constexpr const char* kShellFunctions = R"(
 as_user() { setpriv --reuid 7 --regid 7 --clear-groups "$@"; }
 may() { if ("$@") >/dev/null 2>&1; then echo yes; else echo no; fi; }
-io() { local f=$1 c a=(); shift; for c; do a+=(-c "$c"); done; xfs_io -f "${a[@]}" $f >/dev/null; }
-attributes() { setfattr --restore=<(echo "# file: $1"; printf "user.%s=$2\n" "${@:3}"); }
+io() { local f="$1" c; shift; for c; do set -- "$@" -c "$c"; shift; done; xfs_io -f "$@" $f >/dev/null; }
+attributes() { local f=$1 v=$2; shift 2; { echo "# file: $f"; printf "user.%s=$v\n" "$@"; } | setfattr --restore=-; }
 )";
 
 void expect_changes_visible_on_other_node(Lab& lab, const std::vector<CoherencyTest>& changes) {
   const auto run_in_directory = [&](int node, const CoherencyTest& change, const std::string& commands) {
     const std::string script = fmt::format("{0}[ -d '/mnt/{1}' ] || mkdir '/mnt/{1}'; cd '/mnt/{1}'; {2}",
                                            kShellFunctions, change.name, commands);
-    return lab.node(node).sh("exec bash -ec " + shell_quoted(script), 120s);
+    return lab.node(node).sh("set -e" + script, 120s);
   };
   const auto inspect = [&](int node, const CoherencyTest& change) {
     return run_in_directory(node, change,
-                            fmt::format("set -f; echo -n $(set +f; exec 2>&1; {})", change.inspect));
+                            fmt::format("set -f; echo -n $(set +ef; exec 2>&1; {})", change.inspect));
   };
   for (const CoherencyTest& change : changes) {
     lab.step(change.name);
@@ -95,7 +96,7 @@ LAB_CASE(
        {"directory made anew", "mkdir d; >d/old", "rm -r d; mkdir d; >d/new", "ls d", "new"},
        // Most names are hard links, which fill the index at a fraction of the cost of new files.
        {"indexed directory", "touch $(seq -f %040g 50)",
-        "touch $(seq -f %040g 60); mapfile -t links < <(seq -f 'flink %040g' 61 600); io $(printf %040d 60) \"${links[@]}\"; rm *[1-8]",
+        "touch $(seq -f %040g 60); IFS=,; xfs_io $(seq -s, -f '-cflink %040g' 61 600) $(printf %040d 60); rm *[1-8]",
         "ls | wc -l; ls $(seq -f %040g 600) 2>/dev/null | wc -l", "120 120"},
        {"last name of a directory", "mkdir d; touch $(seq -f d/%0200g 40)", "rm d/*[0-3]?",
         "may rmdir d; ls d | wc -l", "no 1"},
@@ -103,7 +104,7 @@ LAB_CASE(
         "getfattr -d f | tail -n +2", "user.a=\"new\""},
        {"large attribute", ">f; attributes f $(printf %09000d 1) a", "attributes f $(printf %09000d 2) a",
         "getfattr --only-values -n user.a f | tr -s 0", "02"},
-       {"indexed attributes", ">f; attributes f old {1..300}", "attributes f new {101..600}",
+       {"indexed attributes", ">f; attributes f old $(seq 300)", "attributes f new $(seq 101 600)",
         "getfattr -d f | cut -sd= -f2 | sort | uniq -c", "500 \"new\" 100 \"old\""},
        {"attribute of a snapshot", "seq 2000 >f; attributes f $(printf %09000d 1) a; o2work call reflink f g",
         "attributes g $(printf %09000d 2) a", "getfattr --only-values -n user.a f g | tr -s 0", "0102"}});

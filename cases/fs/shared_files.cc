@@ -9,7 +9,36 @@
 namespace o2lab {
 namespace shared_files_cases {
 
-void run_lockstep_workload(Lab& lab, const UsedDisk& disk, int steps, uint64_t seed) {
+/// Sequences that random steps rarely produce, for clusters of 16 KiB: a handle whose inode is reused, a
+/// rename of a name that other nodes have cached, holes with one aligned end, a refcount tree that the nodes
+/// change in turn, and the defragmentation of a clone.
+constexpr const char* kRareSequences = R"(volume ocfs2 nodes=3
+node1 write a length=100 byte=1
+node1 save-handle a
+node1 unlink a keep-open=1
+node1 stat a by-descriptor=1
+node1 close a
+node1 write b length=65536 byte=2
+node1 open-handle a
+node2 stat b
+node3 stat b
+node1 rename a source=b
+node2 stat b
+node3 stat b
+node2 punch a offset=16384 length=5000
+node3 punch a offset=45000 length=4152
+node1 read a length=65536
+node1 reflink b source=a
+node2 write a offset=131072 length=16384 byte=3
+node2 reflink s/c source=a
+node1 write s/c offset=131072 length=100 byte=4
+node3 defragment a length=262144 threshold=262144 partial=1
+next-program
+)";
+
+/// Runs the operations of `prologue`, and then `steps` random steps.
+void run_lockstep_workload(Lab& lab, const UsedDisk& disk, int steps, uint64_t seed,
+                           const std::vector<FuzzOperation>& prologue = {}) {
   FuzzVolume volume{.nodes = static_cast<int>(lab.nodes().size()),
                     .block = disk.block,
                     .cluster = disk.cluster,
@@ -17,7 +46,9 @@ void run_lockstep_workload(Lab& lab, const UsedDisk& disk, int steps, uint64_t s
                     .options = split_at(disk.mount_options, ',')};
   std::erase(volume.options, "defaults");
   mount_used_disk(lab, disk);
-  run_fuzz_program_on_mounted_volume(lab, draw_lockstep_program(volume, steps, seed));
+  FuzzProgram program = draw_lockstep_program(volume, steps, seed);
+  program.operations.insert(program.operations.begin(), prologue.begin(), prologue.end());
+  run_fuzz_program_on_mounted_volume(lab, std::move(program));
 }
 
 LAB_CASE(
@@ -27,6 +58,13 @@ LAB_CASE(
   // The seed is fixed, because this case is part of the quick test selection, whose result must not depend on
   // chance. After a change of the program, run runner/tests/nodes/planted_test.sh with the defects of this
   // case.
+  run_lockstep_workload(lab, {.cluster = 16384}, 25, 8, parse_fuzz_program(kRareSequences).operations);
+}
+
+LAB_CASE(
+    SharedFiles, NodesTakeManyFixedTurns, OnFileSystem("ocfs2"), NotOnStorage("4k"), Nightly(),
+    Until(Ready::o2cb),
+    Guards("every node sees exactly the changes that the other nodes make to files, in 200 fixed steps")) {
   run_lockstep_workload(lab, {.cluster = 16384}, 200, 8);
 }
 

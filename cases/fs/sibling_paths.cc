@@ -77,8 +77,9 @@ LAB_CASE(
 }
 
 /// Lets one node change a file that the other has cached, and then the other take the lock for reading or for
-/// writing.
-void hand_over_in_each_way(ProgramVolume& volume) {
+/// writing. Runs every `stride`th combination of a change and an access. A stride of 3 still has each change
+/// and each access.
+void hand_over_in_each_way(ProgramVolume& volume, int stride) {
   int row = 0;
   for (const char* change : {"write a offset=4000 length=9000", "mmap-write a offset=4000 length=9000",
                              "append a length=5120", "splice-write a offset=20000 length=100",
@@ -87,7 +88,8 @@ void hand_over_in_each_way(ProgramVolume& volume) {
     for (const char* access :
          {"read a length=65536", "direct-read a length=65536", "mmap-read a length=65536",
           "write a offset=4090 length=10 byte=2", "punch a offset=4096 length=4096"}) {
-      const int giver = 1 + ++row % 2, taker = 3 - giver;
+      if (row++ % stride != 0) continue;
+      const int giver = 1 + row % 2, taker = 3 - giver;
       // With coherency=buffered, a direct overwrite leaves the cache of other nodes alone. So the direct
       // write always goes into a hole.
       volume.add("node{0} punch a offset=16384 length=8192\nnode{0} read a length=65536", taker);
@@ -195,17 +197,28 @@ class NameRaces {
   std::set<std::string> names_;
 };
 
-LAB_CASE(
-    SharedChanges, EachHandoverWithOtherOptions, OnFileSystem("ocfs2"), ForFuzzing(),
-    Guards(
-        "with data=writeback, coherency=buffered and a slow disk, a node that reads or writes a file sees the other node's last write")) {
+void hand_over_with_other_options(Lab& lab, int stride) {
   ProgramVolume volume(lab, "nodes=2 options=data=writeback,coherency=buffered,nointr,commit=60");
   {
     // Without the delay, a write that nobody waits for would reach the disk before the other node reads.
     const Undo slow = lab.fault_disk(lab.nodes(), disk_delay(200ms).writes().of_volume(kFuzzDisk));
-    hand_over_in_each_way(volume);
+    hand_over_in_each_way(volume, stride);
   }
   volume.unmount_and_check();
+}
+
+LAB_CASE(
+    SharedChanges, EachHandoverWithOtherOptions, OnFileSystem("ocfs2"), ForFuzzing(),
+    Guards(
+        "with data=writeback, coherency=buffered and a slow disk, a node that reads or writes a file sees the other node's last write")) {
+  hand_over_with_other_options(lab, 3);
+}
+
+LAB_CASE(
+    SharedChanges, EachAccessSeesEachWriteWithOtherOptions, OnFileSystem("ocfs2"), ForFuzzing(), Nightly(),
+    Guards(
+        "with data=writeback, coherency=buffered and a slow disk, each kind of access sees each kind of write of the other node")) {
+  hand_over_with_other_options(lab, 1);
 }
 
 LAB_CASE(

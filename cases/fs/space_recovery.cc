@@ -52,7 +52,7 @@ class NodeDeathAfterFileDeletion {
 
  private:
   void write_files() {
-    node_.sh("cd /mnt && for i in 1 2 3 4 5 6 7 8; do head -c 2M /dev/zero >big$i; done; sync", 60s);
+    node_.sh("cd /mnt && for i in 1 2 3 4 5 6 7 8; do fallocate -l 2M big$i; done; sync", 60s);
   }
   size_t delete_and_die(const std::string& extra_command) {
     write_files();

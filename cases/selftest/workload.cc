@@ -10,28 +10,32 @@
 namespace o2lab {
 namespace workload_cases {
 
+/// A case waits for this many further operations of each node in turn, while all nodes keep working.
+constexpr size_t kOperations = 30;
+
 /// Lets every survivor run more operations, and then checks the recorded operations against what the
 /// survivors read.
-void continue_workload_and_check_history(Lab& lab, History& history) {
+void continue_workload_and_check_history(Lab& lab, History& history, size_t operations = kOperations) {
   for (const Node* node : lab.survivors())
-    history.wait_for(node->number(), 30, lab.stack().bounds().dead_latest + 90s);
+    history.wait_for(node->number(), operations, lab.stack().bounds().dead_latest + 90s);
   history.stop();
   lab.step("check the history");
   lab.check_history(history, lab.survivors());
 }
 
-std::unique_ptr<History> start_workload(Lab& lab, const HistoryPlan& plan = {}) {
+std::unique_ptr<History> start_workload(Lab& lab, const HistoryPlan& plan = {},
+                                        size_t operations = kOperations) {
   auto history = lab.history({1, 2, 3}, plan);
-  for (const int node : {1, 2, 3}) history->wait_for(node, 30, 120s);
+  for (const int node : {1, 2, 3}) history->wait_for(node, operations, 120s);
   return history;
 }
 
-void kill_node_under_load(Lab& lab, const HistoryPlan& plan) {
-  const auto history = start_workload(lab, plan);
+void kill_node_under_load(Lab& lab, const HistoryPlan& plan, size_t operations = kOperations) {
+  const auto history = start_workload(lab, plan, operations);
   const size_t before = lab.events().position();
   lab.kill(lab.node(3));
   wait_dropped(lab, 1, 3, before, lab.stack().bounds().dead_latest + 30s);
-  continue_workload_and_check_history(lab, *history);
+  continue_workload_and_check_history(lab, *history, operations);
   EXPECT_EQ(lab.survivors().size(), 2u);
 }
 
@@ -47,6 +51,12 @@ LAB_CASE(
     Workload, KillOfOneOfThree,
     Guards(
         "a node that dies under load loses no acknowledged write, and its locks go to one survivor at a time")) {
+  // Only on o2cb is this case in the selection lab-test, which has a budget of CPU time.
+  kill_node_under_load(lab, {}, lab.has_o2cb() ? 10 : kOperations);
+}
+
+LAB_CASE(Workload, KillOfOneOfThreeUnderLongerLoad, OnStack("o2cb"), Nightly(),
+         Guards("a node that dies amid hundreds of operations of three nodes loses no acknowledged write")) {
   kill_node_under_load(lab, {});
 }
 
