@@ -74,9 +74,8 @@ choose() {
   list_cases | jq -r '.[] | [.name, .selection, .nodes, .kernel // "stock", .kernels != null] | @tsv' >"$scratch/cases"
   list_cases --selection smoke | jq -r '.[].name' >"$scratch/smoke"
   "$root/runner/tests/nodes/planted_test.sh" --cases >"$scratch/planted_test.sh"
-  print_header 'Written by lab/choose-cases.sh (lab/docs/dev/selection.md). A standard case that is not listed is part of lab-test.' \
-    $'case\tsmallest selection with the case\tcost in CPU seconds\treason'
-  (cd "$scratch" && awk -f "$root/lab/selection/choose.awk" cases smoke rules times.tsv coverage.tsv planted_test.sh defects.tsv) | sort
+  print_header 'Written by lab/choose-cases.sh (lab/docs/dev/selection.md). A standard case that is not listed is part of lab-test.'
+  (cd "$scratch" && awk -f "$root/lab/selection/choose.awk" cases smoke rules times.tsv coverage.tsv planted_test.sh defects.tsv)
 }
 
 [[ ${1:-} != -* || $* == --check ]] || die 'usage: choose-cases.sh [--check | RUN_DIRECTORY…]'

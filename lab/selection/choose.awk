@@ -16,22 +16,36 @@ function require_case(name) {
   if (!(name in exists)) die_at_line(name ": no such case: correct the name, or record the evidence again")
 }
 
-# Adds the standard cases that match the patterns in the fields from `first` on to `set`, with the subscript (key, case).
-function add_matches(first, set, key,    field, regex, i, found) {
+# Adds the cases of `among` that match the patterns in the fields from `first` on to `set`, with the subscript (key, case).
+function add_matches(first, among, set, key,    field, regex, name, found) {
   if (NF < first) die_at_line($1 ": no cases: add their names or patterns")
   for (field = first; field <= NF; field++) {
     regex = $field
     gsub(/[^A-Za-z0-9*]/, "[&]", regex)
     gsub(/\*/, ".*", regex)
     found = 0
-    for (i = 1; i <= count; i++) if (names[i] ~ "^" regex "$") set[key, names[i]] = found = 1
-    if (!found) die_at_line($field ": no standard case has this name: correct or remove it")
+    for (name in among) if (name ~ "^" regex "$") set[key, name] = found = 1
+    if (!found) die_at_line($field ": no " ($1 == "subject" ? "" : "standard ") "case has this name: correct or remove it")
   }
 }
 
 function require_number(text) {
   if (text !~ /^[0-9]+([.][0-9]+)?$/) die_at_line($1 ": \"" text "\" is not a number: correct it")
   return text + 0
+}
+
+function add_share(key, number) {
+  if (key in percent) die_at_line(key ": this subject has a share already: remove one")
+  subjects[++subject_count] = key
+  percent[key] = number
+  if ((all_percent += number) > 100.001) die_at_line("the shares add up to " all_percent " %: lower one")
+}
+
+# A pattern may match only nightly cases, so that the first standard case of a suite needs no new rule.
+function add_to_subject(key,    name) {
+  if (!(key in percent)) die_at_line(key ": no such subject: add a rule `share " key " PERCENT` above")
+  add_matches(3, exists, in_subject, key)
+  for (name in nodes) if (subject[name] == "other" && (key, name) in in_subject) subject[name] = key
 }
 
 BEGIN {
@@ -48,6 +62,7 @@ FILENAME == "cases" {
   if ($2 == "nightly" || $4 != "stock") next
   names[++count] = $1
   nodes[$1] = $3
+  subject[$1] = "other"
   if ($5 == "true") needs_second_kernel[$1]
 }
 
@@ -55,9 +70,10 @@ FILENAME == "smoke" { smoke[$1] }
 
 FILENAME == "rules" {
   if ($1 in setting) setting[$1] = require_number($2)
-  else if ($1 == "keep" || $1 == "omit") { label[++rules] = $2; verb[rules] = $1; add_matches(3, in_rule, rules) }
-  else if ($1 == "family") { label[++rules] = $2; verb[rules] = $1; minimum[rules] = require_number($3); add_matches(4, in_rule, rules) }
-  else if ($1 == "same-checkpoint") { require_case($2); add_matches(3, starts_like, $2) }
+  else if ($1 == "keep" || $1 == "omit") { label[++rules] = $2; verb[rules] = $1; add_matches(3, nodes, in_rule, rules) }
+  else if ($1 == "share") add_share($2, require_number($3))
+  else if ($1 == "subject") add_to_subject($2)
+  else if ($1 == "same-checkpoint") { require_case($2); add_matches(3, nodes, starts_like, $2) }
   else die_at_line($1 ": no such rule: see lab/docs/dev/selection.md")
 }
 
@@ -68,6 +84,7 @@ FILENAME == "coverage.tsv" && $1 == "case" {
   if ($2 != "-") require_case($2)
   column[++columns] = $2
   checkpoint[$2] = $3
+  has_coverage[$2]
   next
 }
 
@@ -123,29 +140,39 @@ function choose(name, why,    list, i) {
   chosen[name]
   chosen_count++
   total += cost(name)
+  spent[subject[name]] += cost(name)
+  cases_of[subject[name]]++
   if (name in checkpoint) made[checkpoint[name]]
   if (name in needs_second_kernel) has_second_kernel = 1
   for (i = split(groups_of[name], list, " "); i > 0; i--) hit_count[list[i]]++
   for (i = 1; i <= defects; i++) if ((defect[i], name) in catches) is_caught[defect[i]] = 1
 }
 
-# Returns the undecided case with the highest value per CPU second, or "" if none has a value. `goal` is "defects", "blocks" for the
-# cases that fit into the budget, or the number of a family's rule.
+function share(key) { return key in percent ? setting["budget"] * percent[key] / 100 : 0 }
+
+# The required cases of another subject may exceed its share, so the total needs a limit too.
+function fits(name,    key) {
+  key = subject[name]
+  return spent[key] - unmeasured[key] + cost(name) <= share(key) && total - all_unmeasured + cost(name) <= setting["budget"]
+}
+
+# Returns the undecided case with the highest value per CPU second, or "" if none has a value. `goal` is "defects" or "blocks".
 function best_case(goal,    i, name, value, best, best_value, list) {
   for (i = 1; i <= count; i++) {
     name = names[i]
     if (name in reason) continue
     if (goal == "defects") value = split(new_defects(name), list, " ")
-    else if (goal == "blocks") value = total + cost(name) <= setting["budget"] ? gain(name) : 0
-    else value = (goal, name) in in_rule ? gain(name) + 1 : 0
+    else value = fits(name) ? gain(name) + 1 : 0
     if (value / cost(name) > best_value) { best = name; best_value = value / cost(name) }
   }
   return best
 }
 
-function chosen_in_rule(rule,    name, sum) {
-  for (name in chosen) sum += (rule, name) in in_rule
-  return sum + 0
+# A case whose value is unknown must not displace others.
+function choose_unmeasured(name) {
+  unmeasured[subject[name]] += cost(name)
+  all_unmeasured += cost(name)
+  choose(name, "not measured")
 }
 
 function apply_rules(which,    rule, i) {
@@ -155,6 +182,27 @@ function apply_rules(which,    rule, i) {
       if (which == "keep") choose(names[i], label[rule])
       else reason[names[i]] = label[rule]
     }
+}
+
+function print_subjects(    i, key) {
+  if ("other" in cases_of && !("other" in percent)) subjects[++subject_count] = "other"
+  print "# subject", "cases in lab-test", "their cost with checkpoints", "share of the budget, both in CPU seconds"
+  for (i = 1; i <= subject_count; i++) {
+    key = subjects[i]
+    printf "# %s\t%d\t%.0f\t%.0f\n", key, cases_of[key], spent[key], share(key)
+  }
+}
+
+function print_cases(    i, name) {
+  print "# case", "smallest selection with the case", "cost in CPU seconds", "reason", "subject"
+  fflush()
+  for (i = 1; i <= count; i++) {
+    name = names[i]
+    if (!(name in reason)) reason[name] = "would add " new_blocks(name) " blocks"
+    if (reason[name] == "") continue
+    print name, (name in chosen ? "lab-test" : "standard"), sprintf("%.1f", own_cost(name)), reason[name], subject[name] | "sort"
+  }
+  close("sort")
 }
 
 function print_summary(    i, all, reached) {
@@ -171,33 +219,25 @@ END {
   if (failed) exit 2
   for (pair in starts_like) {
     split(pair, both, SUBSEP)
-    if (both[1] in checkpoint && !(both[2] in checkpoint)) checkpoint[both[2]] = checkpoint[both[1]]
+    if (!(both[1] in checkpoint)) checkpoint[both[1]] = both[1]
+    if (!(both[2] in checkpoint)) checkpoint[both[2]] = checkpoint[both[1]]
   }
   for (i = 1; i <= count; i++) if (names[i] in smoke) choose(names[i], "smoke")
   apply_rules("keep")
   apply_rules("omit")
-  measured_total = total
   for (i = 1; i <= count; i++) {
     name = names[i]
-    if (name in reason || (name in seconds && name in checkpoint)) continue
+    if (name in reason || (name in seconds && name in has_coverage)) continue
     # The table does not list a case without any evidence, so that adding a case does not change the table.
-    if (name in seconds || name in checkpoint || new_defects(name) != "") choose(name, "not measured")
+    if (name in seconds || name in has_coverage || new_defects(name) != "") choose_unmeasured(name)
     else { reason[name] = ""; chosen_count++ }
   }
-  # A case whose value is unknown must not displace others.
-  setting["budget"] += total - measured_total
   while ((name = best_case("defects")) != "") choose(name, "")
   for (i = 1; i <= defects; i++)
     if (!is_caught[defect[i]]) die("rules: every case that catches " defect[i] " is omitted: remove one of them from its rule")
-  for (rule = 1; rule <= rules; rule++)
-    while (verb[rule] == "family" && chosen_in_rule(rule) < minimum[rule] && (name = best_case(rule)) != "")
-      choose(name, "family " label[rule] "; adds " new_blocks(name) " blocks")
   while ((name = best_case("blocks")) != "") choose(name, "adds " new_blocks(name) " blocks")
 
-  for (i = 1; i <= count; i++) {
-    name = names[i]
-    if (!(name in reason)) reason[name] = "would add " new_blocks(name) " blocks"
-    if (reason[name] != "") print name, name in chosen ? "lab-test" : "standard", sprintf("%.1f", own_cost(name)), reason[name]
-  }
+  print_subjects()
+  print_cases()
   print_summary()
 }

@@ -42,7 +42,10 @@ jq -n '[{name: "S.\($ARGS.positional[])", selection: "lab-test", nodes: 1}]' --a
 TEXT
 chmod +x "$tmp/o2lab" "$tree/runner/tests/nodes/planted_test.sh"
 printf 'S.%s\t1\t1\t10\n' Smoke Catcher Wide Same Far Near Self Fence >"$tree/cases/times.tsv"
-rules() { printf '%s\r\n' 'checkpoint-seconds 5' 'omit self-test S.Se*' 'family fencing 1 S.Fence' "$@" >"$data/rules"; }
+rules() {
+  printf '%s\r\n' 'checkpoint-seconds 5' 'omit self-test S.Se*' 'share fencing 20' 'share files 80' 'subject fencing S.Fence' "$@" \
+    'subject files S.*' >"$data/rules"
+}
 
 # add_result RUN KERNEL CASE VERDICT CHECKPOINT [FIRST_BLOCK LAST_BLOCK]
 add_result() {
@@ -79,22 +82,32 @@ choose
 check 'a case without coverage displaces no other' test "$(chosen)" = 'S.Catcher S.Fence S.Near S.New S.Smoke S.Wide'
 rules 'budget 0' 'keep new S.New'
 choose
-check 'a kept case without coverage costs a checkpoint' grep -q ', 50 CPU seconds' "$tmp/out"
+check 'a kept case without coverage costs a checkpoint' grep -q ', 40 CPU seconds' "$tmp/out"
 rules 'budget 0' 'keep new S.New' 'same-checkpoint S.Smoke S.N*'
 choose
-check 'it costs none if it shares that of another case' grep -q ', 45 CPU seconds' "$tmp/out"
+check 'it costs none if it shares that of another case' grep -q ', 35 CPU seconds' "$tmp/out"
+rules 'budget 60' 'keep new S.New' 'same-checkpoint S.Smoke S.New' 'subject fencing S.New'
+choose
+check 'a kept case displaces cases of its own subject' test "$(chosen)" = 'S.Catcher S.Near S.New S.Smoke S.Wide'
+rules 'budget 60' 'keep new S.New S.Fence' 'same-checkpoint S.Smoke S.New' 'subject fencing S.New'
+choose
+check 'kept cases beyond their share displace those of other subjects' test "$(chosen)" = 'S.Catcher S.Fence S.New S.Smoke S.Wide'
 sed -i /S.New/d "$tree/cases/times.tsv"
+rules 'budget 50'
+choose
+check 'a case with more blocks cannot take the share of another subject' test "$(chosen)" = 'S.Catcher S.Fence S.Smoke S.Wide'
+check 'the table has the cost and the share of a subject' grep -qx $'# files\t3\t35\t40' "$data/lab-test.tsv"
 rules 'budget 0'
 check '--check reports a table that is out of date' fails_with 1 'run lab/choose-cases.sh' --check
 choose
-check 'smoke cases, defects and families do not depend on the budget' test "$(chosen)" = 'S.Catcher S.Fence S.Smoke'
+check 'smoke cases and defects do not depend on the budget' test "$(chosen)" = 'S.Catcher S.Smoke'
 add_result defect stock@bug Far fail b
 add_result defect stock@bug Near pass a
 choose "$tmp/defect"
-check 'a case that has caught a defect is chosen' test "$(chosen)" = 'S.Catcher S.Far S.Fence S.Smoke'
+check 'a case that has caught a defect is chosen' test "$(chosen)" = 'S.Catcher S.Far S.Smoke'
 add_result again stock@bug Far pass b
 choose "$tmp/again"
-check 'a later pass removes that evidence' test "$(chosen)" = 'S.Catcher S.Fence S.Smoke'
+check 'a later pass removes that evidence' test "$(chosen)" = 'S.Catcher S.Smoke'
 
 add_result plain stock Far pass b
 check 'a run on another kernel is refused' fails_with 2 'is no evidence' "$tmp/defect" "$tmp/plain"
@@ -103,9 +116,15 @@ check 'a directory without results is refused' fails_with 2 'no readable results
 rules 'omit slow S.Catcher'
 check 'a rule cannot omit the last case of a defect' fails_with 2 'every case that catches old is omitted'
 rules 'keep important S.Gone'
-check 'a rule with an unknown case is refused' fails_with 2 'rules:4: S.Gone: no standard case'
+check 'a rule with an unknown case is refused' fails_with 2 'rules:6: S.Gone: no standard case'
 rules 'budget much'
-check 'a wrong number is refused' fails_with 2 'rules:4: budget: "much" is not a number'
+check 'a wrong number is refused' fails_with 2 'rules:6: budget: "much" is not a number'
+rules 'share more 1'
+check 'shares above 100 % are refused' fails_with 2 'rules:6: the shares add up to 101 %'
+rules 'share files 0'
+check 'a second share of a subject is refused' fails_with 2 'rules:6: files: this subject has a share already'
+rules 'subject typo S.Far'
+check 'a subject without a share is refused' fails_with 2 'rules:6: typo: no such subject'
 rules
 sed -i s/S.Wide/S.Gone/ "$data/coverage.tsv"
 check 'evidence for an unknown case is refused' fails_with 2 'S.Gone: no such case' --check
