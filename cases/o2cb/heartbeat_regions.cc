@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Cases that start and stop disk heartbeat regions through configfs, without ocfs2-tools.
 #include "bugs/kernel_bugs.h"
-#include "simulated_peers.h"
+#include "o2cb/simulated_peers.h"
 
 namespace o2lab::simulated_peers {
 namespace heartbeat_regions_cases {

@@ -2,7 +2,7 @@
 // Cases that check how disk heartbeat reacts to the content of each slot, iteration by iteration.
 #include <array>
 
-#include "simulated_peer_sockets.h"
+#include "o2cb/simulated_peer_sockets.h"
 
 namespace o2lab::simulated_peers {
 namespace heartbeat_slots_cases {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Cases that check what o2net sends, and when, against simulated peers. Unlike a real node, such a peer can
 // connect out of turn, stay silent, or keep sending after a refused handshake.
-#include "simulated_peer_sockets.h"
+#include "o2cb/simulated_peer_sockets.h"
 
 namespace o2lab::simulated_peers {
 namespace o2net_protocol_cases {

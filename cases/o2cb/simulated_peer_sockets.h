@@ -3,7 +3,7 @@
 // writes. All data is hexadecimal text, so that a failed comparison is readable.
 #pragma once
 
-#include "simulated_peers.h"
+#include "o2cb/simulated_peers.h"
 
 namespace o2lab::simulated_peers {
 
