@@ -84,11 +84,14 @@ LAB_CASE(
     reset-connections node1 node2 --one-way --for 3s; reset-connections node3 node2 --one-way --for 3s
     # The connection is reset while it is idle, so node 3 connects again at once.
     cut node3 node1 --for idle_timeout+1s; reset-connections node1 node3 --for idle_timeout+idle_timeout+2s
-    pause node2 --for idle_timeout+2s
+    stop node2
+    # Node 1 has no majority, but waits for its first connection to the newcomer.
+    cut node1 --for idle_timeout+quorum_delay+4s; start node2
+    # The quorum delay of this silence must not shorten the next one.
+    pause node3 --for idle_timeout+2s
     # Nodes 1 and 3 keep quorum through node 2, until that node leaves.
     cut node1 node3 --for idle_timeout+quorum_delay+10s; stop node2 --at idle_timeout+quorum_delay+4s
-    # The first attempt to connect expires.
-    power-on node3; cut node2 node1 --for idle_timeout+10s; start all
+    power-on node3; start all
     cut node1 --one-way --for idle_timeout+quorum_delay+7s
   )");
 }

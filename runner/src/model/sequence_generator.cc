@@ -39,9 +39,9 @@ class SequenceGenerator {
   bool has_symlinks() const { return shape_.membership == Membership::symlinks; }
   bool is_on(int number) const { return model_.state().node(number).is_on(); }
   bool is_misconfigured(int number) const {
-    const NodeState& node = model_.state().node(number);
+    const SimulatedNode& node = model_.state().node(number);
     return node.is_on() && (node.configured != shape_.all_nodes() ||
-                            node.settings() != NodeState{.timeouts = shape_.timeouts}.settings());
+                            node.settings() != SimulatedNode{.timeouts = shape_.timeouts}.settings());
   }
   bool is_healthy(int number) const {
     for (int region = 0; region < shape_.regions; ++region)

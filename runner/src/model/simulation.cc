@@ -10,7 +10,7 @@ Simulation::Simulation(ClusterShape shape, uint64_t seed) : shape_(std::move(sha
     nodes_[number].number = number;
     power_on(nodes_[number]);
   }
-  for (NodeState& node : nodes_) {
+  for (SimulatedNode& node : nodes_) {
     if (!node.is_on()) continue;
     node.quorum.connected = shape_.all_nodes();
     for (const int peer : elements_of(shape_.all_nodes().reset(node.number))) {
@@ -39,21 +39,21 @@ std::vector<Observation> Simulation::run(const StepRecord& step, uint64_t seed, 
   has_membership_series_ = shape_.has_membership_series || random_.one_in(2);
   // Another kernel may word a message differently.
   has_log_messages_ = shape_.has_membership_series || !random_.one_in(8);
-  for (NodeState& node : nodes_) redraw_hidden_state(node);
+  for (SimulatedNode& node : nodes_) redraw_hidden_state(node);
   schedule_retransmissions();
   for (const Change& change : step.changes) {
     advance_to(step_began_ + change.earliest + up_to(change.latest - change.earliest));
     apply(change);
   }
   advance_to(step_began_ + step.length);
-  for (const NodeState& node : nodes_)
+  for (const SimulatedNode& node : nodes_)
     if (node.is_on()) observe_final_state(node);
   step_ = nullptr;
   return std::exchange(observations_, {});
 }
 
 /// No observation shows this state, so the value that an earlier step has left is only one of several.
-void Simulation::redraw_hidden_state(NodeState& node) {
+void Simulation::redraw_hidden_state(SimulatedNode& node) {
   if (node.quorum.may_have_stale_decision) node.quorum.is_decision_pending = random_.one_in(2);
   for (int region = 0; region < shape_.regions; ++region) align_heartbeat(node, region);
   for (int peer = 1; peer <= shape_.nodes; ++peer) {
@@ -82,9 +82,9 @@ void Simulation::redraw_hidden_state(NodeState& node) {
 
 void Simulation::advance_to(Duration time) {
   while (true) {
-    NodeState* first = nullptr;
+    SimulatedNode* first = nullptr;
     Timers::Due due{time};
-    for (NodeState& node : nodes_)
+    for (SimulatedNode& node : nodes_)
       if (!node.paused_since && node.timers.next().at < due.at) {
         first = &node;
         due = node.timers.next();
@@ -96,7 +96,7 @@ void Simulation::advance_to(Duration time) {
   }
 }
 
-void Simulation::fire(NodeState& node, Timer timer, int index) {
+void Simulation::fire(SimulatedNode& node, Timer timer, int index) {
   switch (timer) {
     case Timer::heartbeat:
       return begin_heartbeat(node, index);
@@ -130,12 +130,12 @@ void Simulation::fire(NodeState& node, Timer timer, int index) {
   }
 }
 
-void Simulation::start_timer(NodeState& node, Timer timer, int index, Duration timeout) {
+void Simulation::start_timer(SimulatedNode& node, Timer timer, int index, Duration timeout) {
   timeout += up_to(node.timeouts.slack(timeout) + (timer == Timer::heartbeat ? lag_ / 8 : lag_));
   node.timers.set(timer, index, now_ + timeout * 100 / (100 + node.drift_percent));
 }
 
-void Simulation::start_timer_unless_pending(NodeState& node, Timer timer, int index, Duration timeout) {
+void Simulation::start_timer_unless_pending(SimulatedNode& node, Timer timer, int index, Duration timeout) {
   if (!node.timers.is_pending(timer, index)) start_timer(node, timer, index, timeout);
 }
 
@@ -153,11 +153,11 @@ void Simulation::observe(const Subject& subject, int value) {
   observations_.push_back({subject, value, now_ - step_began_});
 }
 
-void Simulation::log(const NodeState& node, LogMessage message) {
+void Simulation::log(const SimulatedNode& node, LogMessage message) {
   if (has_log_messages_) observe({Topic::log, node.number, static_cast<int>(message)}, 1);
 }
 
-void Simulation::observe_final_state(const NodeState& node) {
+void Simulation::observe_final_state(const SimulatedNode& node) {
   Numbers connected;
   for (int peer = 1; peer <= shape_.nodes; ++peer) connected[peer] = node.peers[peer].is_connected;
   observe({Topic::connected_nodes, node.number}, static_cast<int>(connected.to_ulong()));

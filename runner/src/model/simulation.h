@@ -4,8 +4,8 @@
 #pragma once
 
 #include "base/seeded_random.h"
-#include "model/node_state.h"
 #include "model/observation.h"
+#include "model/simulated_node.h"
 
 namespace o2lab::model {
 
@@ -18,7 +18,7 @@ class Simulation {
   /// heartbeats keep the phase of those in `step`. `lag` is the maximum delay that the host adds to an event.
   std::vector<Observation> run(const StepRecord& step, uint64_t seed, Duration lag);
 
-  const NodeState& node(int number) const { return nodes_.at(number); }
+  const SimulatedNode& node(int number) const { return nodes_.at(number); }
 
  private:
   struct ActiveFault {
@@ -28,83 +28,83 @@ class Simulation {
   };
 
   // simulation.cc: time and chance
-  void redraw_hidden_state(NodeState& node);
+  void redraw_hidden_state(SimulatedNode& node);
   void advance_to(Duration time);
-  void fire(NodeState& node, Timer timer, int index);
-  void start_timer(NodeState& node, Timer timer, int index, Duration timeout);
-  void start_timer_unless_pending(NodeState& node, Timer timer, int index, Duration timeout);
+  void fire(SimulatedNode& node, Timer timer, int index);
+  void start_timer(SimulatedNode& node, Timer timer, int index, Duration timeout);
+  void start_timer_unless_pending(SimulatedNode& node, Timer timer, int index, Duration timeout);
   Duration up_to(Duration max);
   /// Returns true now and then, and only on a lagging host.
   bool loses_narrow_race();
   void observe(const Subject& subject, int value);
-  void log(const NodeState& node, LogMessage message);
-  void observe_final_state(const NodeState& node);
+  void log(const SimulatedNode& node, LogMessage message);
+  void observe_final_state(const SimulatedNode& node);
 
   // simulation_actions.cc
   void apply(const Change& change);
-  void apply_to_running_node(NodeState& node, const Change& change);
-  void apply_to_region(NodeState& node, int region, const Change& change);
-  void change_setting(NodeState& node, const Action& action);
-  void power_on(NodeState& node);
-  void power_off(NodeState& node);
-  void fence(NodeState& node, FenceCause cause);
+  void apply_to_running_node(SimulatedNode& node, const Change& change);
+  void apply_to_region(SimulatedNode& node, int region, const Change& change);
+  void change_setting(SimulatedNode& node, const Action& action);
+  void power_on(SimulatedNode& node);
+  void power_off(SimulatedNode& node);
+  void fence(SimulatedNode& node, FenceCause cause);
 
   // simulation_disk.cc
-  ActiveFault* disk_fault(const NodeState& node, int region, Verb verb, bool is_write);
-  void schedule_io(NodeState& node, int region);
-  std::optional<PerNode<Block>> read_blocks(NodeState& node, int region);
-  bool write_block(NodeState& node, int region, Block block);
+  ActiveFault* disk_fault(const SimulatedNode& node, int region, Verb verb, bool is_write);
+  void schedule_io(SimulatedNode& node, int region);
+  std::optional<PerNode<Block>> read_blocks(SimulatedNode& node, int region);
+  bool write_block(SimulatedNode& node, int region, Block block);
 
   // simulation_heartbeat.cc
-  void start_region(NodeState& node, int region);
-  void finish_start_read(NodeState& node, int region);
-  void report_start(const NodeState& node, int region, bool has_succeeded);
-  void stop_region(NodeState& node, int region, bool announces);
-  int next_sequence(NodeState& node, int region);
-  void align_heartbeat(NodeState& node, int region);
-  void begin_heartbeat(NodeState& node, int region);
-  void finish_heartbeat_io(NodeState& node, int region);
-  void sample_block(NodeState& node, int region, int peer, const Block& block);
-  void end_heartbeat(NodeState& node, int region, bool has_failed);
-  void set_member(NodeState& node, int region, int peer, bool is_live);
+  void start_region(SimulatedNode& node, int region);
+  void finish_start_read(SimulatedNode& node, int region);
+  void report_start(const SimulatedNode& node, int region, bool has_succeeded);
+  void stop_region(SimulatedNode& node, int region, bool announces);
+  int next_sequence(SimulatedNode& node, int region);
+  void align_heartbeat(SimulatedNode& node, int region);
+  void begin_heartbeat(SimulatedNode& node, int region);
+  void finish_heartbeat_io(SimulatedNode& node, int region);
+  void sample_block(SimulatedNode& node, int region, int peer, const Block& block);
+  void end_heartbeat(SimulatedNode& node, int region, bool has_failed);
+  void set_member(SimulatedNode& node, int region, int peer, bool is_live);
 
   // simulation_write_timeout.cc
-  void arm_write_timeout(NodeState& node, int region);
-  void expire_write_timeout(NodeState& node, int region);
-  void negotiate(NodeState& node, int region);
-  void send_negotiation_messages(NodeState& node, int region);
-  void receive_negotiation_message(NodeState& node, int peer, const Segment& segment);
+  void arm_write_timeout(SimulatedNode& node, int region);
+  void expire_write_timeout(SimulatedNode& node, int region);
+  void negotiate(SimulatedNode& node, int region);
+  void send_negotiation_messages(SimulatedNode& node, int region);
+  void receive_negotiation_message(SimulatedNode& node, int peer, const Segment& segment);
 
   // simulation_o2net.cc
-  void schedule_connect(NodeState& node, int peer);
-  void connect(NodeState& node, int peer);
-  void accept(NodeState& node, int peer, int socket);
-  void check_handshake(NodeState& node, int peer);
-  void close(NodeState& node, int peer, bool is_error);
-  void release_peer(NodeState& node, int peer);
-  void receive(NodeState& node, int peer, const Segment& segment);
-  void restart_idle_timer(NodeState& node, int peer);
-  void expire_idle_timer(NodeState& node, int peer);
+  void schedule_connect(SimulatedNode& node, int peer);
+  void connect(SimulatedNode& node, int peer);
+  void accept(SimulatedNode& node, int peer, int socket);
+  void check_handshake(SimulatedNode& node, int peer);
+  void close(SimulatedNode& node, int peer, bool is_error);
+  void release_peer(SimulatedNode& node, int peer);
+  void receive(SimulatedNode& node, int peer, const Segment& segment);
+  void restart_idle_timer(SimulatedNode& node, int peer);
+  void expire_idle_timer(SimulatedNode& node, int peer);
 
   // simulation_tcp.cc
   const Action* link_fault(int from, int to) const;
   bool has_link_fault(int from, int to, Verb verb) const;
-  void send(NodeState& node, int peer, const Segment& segment);
-  bool transmit(NodeState& node, int peer, BlockedSocket& socket);
-  void retransmit(NodeState& node, int peer);
-  void set_retransmit_timer(NodeState& node, int peer);
+  void send(SimulatedNode& node, int peer, const Segment& segment);
+  bool transmit(SimulatedNode& node, int peer, BlockedSocket& socket);
+  void retransmit(SimulatedNode& node, int peer);
+  void set_retransmit_timer(SimulatedNode& node, int peer);
   void deliver(int from, int to, const Segment& segment);
   void schedule_retransmissions();
 
   // simulation_quorum.cc
-  void quorum_sees_member(NodeState& node, int peer, bool is_live);
-  void quorum_sees_connection(NodeState& node, int peer, bool is_working);
-  void expire_quorum_delay(NodeState& node, int peer);
-  void stop_awaiting(NodeState& node, int peer);
-  void make_quorum_decision(NodeState& node);
+  void quorum_sees_member(SimulatedNode& node, int peer, bool is_live);
+  void quorum_sees_connection(SimulatedNode& node, int peer, bool is_working);
+  void expire_quorum_delay(SimulatedNode& node, int peer);
+  void stop_awaiting(SimulatedNode& node, int peer);
+  void make_quorum_decision(SimulatedNode& node);
 
   ClusterShape shape_;
-  PerNode<NodeState> nodes_ = {};
+  PerNode<SimulatedNode> nodes_ = {};
   std::array<PerNode<Block>, kMaxRegions> disk_ = {};
   std::vector<ActiveFault> faults_;
   Duration now_ = 0s;

@@ -7,7 +7,7 @@
 namespace o2lab::model {
 
 void Simulation::apply(const Change& change) {
-  NodeState& node = nodes_[change.node];
+  SimulatedNode& node = nodes_[change.node];
   const VerbInfo::Target target = info_of(change.action.verb).target;
   if (target == VerbInfo::Target::disk || target == VerbInfo::Target::link) {
     if (change.ends)
@@ -23,7 +23,7 @@ void Simulation::apply(const Change& change) {
   schedule_retransmissions();
 }
 
-void Simulation::apply_to_running_node(NodeState& node, const Change& change) {
+void Simulation::apply_to_running_node(SimulatedNode& node, const Change& change) {
   const Action& action = change.action;
   switch (action.verb) {
     case Verb::kill:
@@ -61,7 +61,7 @@ void Simulation::apply_to_running_node(NodeState& node, const Change& change) {
   }
 }
 
-void Simulation::apply_to_region(NodeState& node, int region, const Change& change) {
+void Simulation::apply_to_region(SimulatedNode& node, int region, const Change& change) {
   const Verb verb = change.action.verb;
   RegionState& state = node.regions[region];
   if (verb == Verb::start && !state.exists) start_region(node, region);
@@ -78,7 +78,7 @@ void Simulation::apply_to_region(NodeState& node, int region, const Change& chan
 }
 
 /// The threshold is fixed while a region exists, and the network timeouts while a socket does.
-void Simulation::change_setting(NodeState& node, const Action& action) {
+void Simulation::change_setting(SimulatedNode& node, const Action& action) {
   const O2cbTimeouts before = node.timeouts;
   const Settings settings = node.settings();
   bool is_fixed = std::ranges::any_of(node.peers, [](const PeerState& peer) { return peer.socket != 0; });
@@ -97,7 +97,7 @@ void Simulation::change_setting(NodeState& node, const Action& action) {
   observe({Topic::setting, node.number}, is_accepted ? 1 : 0);
 }
 
-void Simulation::power_on(NodeState& node) {
+void Simulation::power_on(SimulatedNode& node) {
   node = {.number = node.number,
           .boot = ++last_unique_number_,
           .timeouts = shape_.timeouts,
@@ -106,8 +106,8 @@ void Simulation::power_on(NodeState& node) {
   std::erase_if(faults_, [&](const ActiveFault& fault) { return fault.change.node == node.number; });
 }
 
-void Simulation::power_off(NodeState& node) {
-  NodeState off{.number = node.number};
+void Simulation::power_off(SimulatedNode& node) {
+  SimulatedNode off{.number = node.number};
   // A delayed write can still reach the disk.
   for (int region = 0; region < shape_.regions; ++region)
     if (node.regions[region].is_writing && random_.one_in(2)) {
@@ -123,7 +123,7 @@ void Simulation::power_off(NodeState& node) {
   });
 }
 
-void Simulation::fence(NodeState& node, FenceCause cause) {
+void Simulation::fence(SimulatedNode& node, FenceCause cause) {
   power_off(node);
   log(node, LogMessage::all_regions_stopped);
   observe({Topic::fence, node.number}, cause);

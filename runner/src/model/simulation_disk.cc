@@ -13,14 +13,15 @@ bool affects_request(const Change& fault, int node, int region, bool is_write) {
 
 }  // namespace
 
-Simulation::ActiveFault* Simulation::disk_fault(const NodeState& node, int region, Verb verb, bool is_write) {
+Simulation::ActiveFault* Simulation::disk_fault(const SimulatedNode& node, int region, Verb verb,
+                                                bool is_write) {
   for (ActiveFault& fault : faults_)
     if (fault.change.action.verb == verb && affects_request(fault.change, node.number, region, is_write))
       return &fault;
   return nullptr;
 }
 
-void Simulation::schedule_io(NodeState& node, int region) {
+void Simulation::schedule_io(SimulatedNode& node, int region) {
   const auto completion = [&](Duration began, bool is_write) {
     if (disk_fault(node, region, Verb::disk_hang, is_write) != nullptr) return kNever;
     Duration at = node.paused_since.value_or(now_);
@@ -37,7 +38,7 @@ void Simulation::schedule_io(NodeState& node, int region) {
     node.timers.set(Timer::start_io, region, completion(*state.start_io_began, false));
 }
 
-std::optional<PerNode<Block>> Simulation::read_blocks(NodeState& node, int region) {
+std::optional<PerNode<Block>> Simulation::read_blocks(SimulatedNode& node, int region) {
   if (disk_fault(node, region, Verb::disk_fail, false) != nullptr) return std::nullopt;
   PerNode<Block> blocks = disk_[region];
   if (ActiveFault* stale = disk_fault(node, region, Verb::disk_stale, false))
@@ -50,7 +51,7 @@ std::optional<PerNode<Block>> Simulation::read_blocks(NodeState& node, int regio
   return blocks;
 }
 
-bool Simulation::write_block(NodeState& node, int region, Block block) {
+bool Simulation::write_block(SimulatedNode& node, int region, Block block) {
   if (disk_fault(node, region, Verb::disk_fail, true) != nullptr) return false;
   if (ActiveFault* stale = disk_fault(node, region, Verb::disk_stale, true))
     stale->stale_blocks[region][node.number] = block;

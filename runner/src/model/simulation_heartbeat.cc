@@ -8,7 +8,7 @@
 
 namespace o2lab::model {
 
-void Simulation::start_region(NodeState& node, int region) {
+void Simulation::start_region(SimulatedNode& node, int region) {
   node.regions[region] = {.exists = true,
                           .generation = ++last_unique_number_,
                           .start_io_began = now_,
@@ -16,7 +16,7 @@ void Simulation::start_region(NodeState& node, int region) {
   schedule_io(node, region);
 }
 
-void Simulation::finish_start_read(NodeState& node, int region) {
+void Simulation::finish_start_read(SimulatedNode& node, int region) {
   RegionState& state = node.regions[region];
   state.start_io_began.reset();
   const std::optional<PerNode<Block>> blocks = read_blocks(node, region);
@@ -40,13 +40,13 @@ void Simulation::finish_start_read(NodeState& node, int region) {
   align_heartbeat(node, region);
 }
 
-void Simulation::report_start(const NodeState& node, int region, bool has_succeeded) {
+void Simulation::report_start(const SimulatedNode& node, int region, bool has_succeeded) {
   observe({Topic::start, node.number, 0, region}, has_succeeded ? 1 : 0);
   if (has_succeeded && shape_.membership == Membership::global_heartbeat)
     log(node, LogMessage::region_started);
 }
 
-void Simulation::stop_region(NodeState& node, int region, bool announces) {
+void Simulation::stop_region(SimulatedNode& node, int region, bool announces) {
   if (has_quorum_fixes_) set_member(node, region, node.number, false);
   for (int peer = 1; peer <= shape_.nodes; ++peer) set_member(node, region, peer, false);
   if (!node.is_on()) return;
@@ -58,7 +58,7 @@ void Simulation::stop_region(NodeState& node, int region, bool announces) {
 }
 
 /// The sequence number is the time in seconds, so two writes within a second can have the same one.
-int Simulation::next_sequence(NodeState& node, int region) {
+int Simulation::next_sequence(SimulatedNode& node, int region) {
   RegionState& state = node.regions[region];
   const bool is_same_second = now_ - std::exchange(state.last_write, now_) < up_to(1s);
   return is_same_second ? state.slots[node.number].last.sequence : ++last_unique_number_;
@@ -66,7 +66,7 @@ int Simulation::next_sequence(NodeState& node, int region) {
 
 /// Moves the next heartbeat to the nearest real one. With the true phase, a window is narrow enough to show a
 /// count that is wrong by one sample.
-void Simulation::align_heartbeat(NodeState& node, int region) {
+void Simulation::align_heartbeat(SimulatedNode& node, int region) {
   const auto real = step_->heartbeats.find({node.number, region});
   if (real == step_->heartbeats.end() || !node.timers.is_pending(Timer::heartbeat, region)) return;
   const Duration planned = node.timers.expiry(Timer::heartbeat, region) - step_began_;
@@ -76,14 +76,14 @@ void Simulation::align_heartbeat(NodeState& node, int region) {
     node.timers.set(Timer::heartbeat, region, step_began_ + nearest - up_to(lag_));
 }
 
-void Simulation::begin_heartbeat(NodeState& node, int region) {
+void Simulation::begin_heartbeat(SimulatedNode& node, int region) {
   RegionState& state = node.regions[region];
   state.heartbeat_io_began = state.heartbeat_began = now_;
   state.has_membership_changed = false;
   schedule_io(node, region);
 }
 
-void Simulation::finish_heartbeat_io(NodeState& node, int region) {
+void Simulation::finish_heartbeat_io(SimulatedNode& node, int region) {
   RegionState& state = node.regions[region];
   const Block written = state.slots[node.number].last;
   if (state.is_writing || !node.is_on()) {
@@ -108,7 +108,7 @@ void Simulation::finish_heartbeat_io(NodeState& node, int region) {
     if (node.configured[peer]) sample_block(node, region, peer, (*blocks)[peer]);
 }
 
-void Simulation::sample_block(NodeState& node, int region, int peer, const Block& block) {
+void Simulation::sample_block(SimulatedNode& node, int region, int peer, const Block& block) {
   Slot& slot = node.regions[region].slots[peer];
   const bool is_live = node.regions[region].live[peer];
   if (block.is_damaged && !is_live) return;
@@ -130,7 +130,7 @@ void Simulation::sample_block(NodeState& node, int region, int peer, const Block
   }
 }
 
-void Simulation::end_heartbeat(NodeState& node, int region, bool has_failed) {
+void Simulation::end_heartbeat(SimulatedNode& node, int region, bool has_failed) {
   RegionState& state = node.regions[region];
   state.heartbeat_io_began.reset();
   state.is_writing = false;
@@ -161,7 +161,7 @@ void Simulation::end_heartbeat(NodeState& node, int region, bool has_failed) {
 }
 
 /// Quorum and o2net learn of a node when it joins its first region, and when it leaves its last.
-void Simulation::set_member(NodeState& node, int region, int peer, bool is_live) {
+void Simulation::set_member(SimulatedNode& node, int region, int peer, bool is_live) {
   RegionState& state = node.regions[region];
   if (state.live[peer] == is_live) return;
   const Numbers before = node.live();

@@ -8,7 +8,7 @@
 
 namespace o2lab::model {
 
-void Simulation::schedule_connect(NodeState& node, int peer) {
+void Simulation::schedule_connect(SimulatedNode& node, int peer) {
   const Duration delay =
       std::max<Duration>(0s, node.peers[peer].last_attempt + node.timeouts.reconnect_delay - now_);
   start_timer_unless_pending(node, Timer::connect, peer, delay);
@@ -16,7 +16,7 @@ void Simulation::schedule_connect(NodeState& node, int peer) {
 }
 
 /// After an error, the next attempt waits for Timer::connect_expiry, unless the connection was idle.
-void Simulation::connect(NodeState& node, int peer) {
+void Simulation::connect(SimulatedNode& node, int peer) {
   PeerState& state = node.peers[peer];
   if (node.number < peer || state.socket != 0 || (state.has_error && !state.is_idle)) return;
   state.last_attempt = now_;
@@ -26,7 +26,7 @@ void Simulation::connect(NodeState& node, int peer) {
   send(node, peer, {Segment::Type::syn, state.socket});
 }
 
-void Simulation::accept(NodeState& node, int peer, int socket) {
+void Simulation::accept(SimulatedNode& node, int peer, int socket) {
   PeerState& state = node.peers[peer];
   if (!node.configured[peer]) log(node, LogMessage::unknown_node);
   if (!node.live()[peer] || state.socket != 0)
@@ -37,7 +37,7 @@ void Simulation::accept(NodeState& node, int peer, int socket) {
   send(node, peer, {Segment::Type::handshake, socket});
 }
 
-void Simulation::check_handshake(NodeState& node, int peer) {
+void Simulation::check_handshake(SimulatedNode& node, int peer) {
   PeerState& state = node.peers[peer];
   if (node.settings() != nodes_[peer].settings()) {
     log(node, LogMessage::other_timeout);
@@ -57,7 +57,7 @@ void Simulation::check_handshake(NodeState& node, int peer) {
   for (int region = 0; region < shape_.regions; ++region) send_negotiation_messages(node, region);
 }
 
-void Simulation::close(NodeState& node, int peer, bool is_error) {
+void Simulation::close(SimulatedNode& node, int peer, bool is_error) {
   PeerState& state = node.peers[peer];
   if (state.socket != 0) send(node, peer, {Segment::Type::close, std::exchange(state.socket, 0)});
   state.has_error = is_error || state.is_connected;
@@ -72,7 +72,7 @@ void Simulation::close(NodeState& node, int peer, bool is_error) {
   for (int region = 0; region < shape_.regions; ++region) send_negotiation_messages(node, region);
 }
 
-void Simulation::release_peer(NodeState& node, int peer) {
+void Simulation::release_peer(SimulatedNode& node, int peer) {
   close(node, peer, true);
   node.peers[peer].is_idle = false;
   node.peers[peer].linked_boot = 0;
@@ -80,7 +80,7 @@ void Simulation::release_peer(NodeState& node, int peer) {
     node.timers.cancel(timer, peer);
 }
 
-void Simulation::receive(NodeState& node, int peer, const Segment& segment) {
+void Simulation::receive(SimulatedNode& node, int peer, const Segment& segment) {
   using Type = Segment::Type;
   PeerState& state = node.peers[peer];
   if (segment.type == Type::syn) return send(node, peer, {Type::syn_ack, segment.socket});
@@ -115,12 +115,12 @@ void Simulation::receive(NodeState& node, int peer, const Segment& segment) {
     receive_negotiation_message(node, peer, segment);
 }
 
-void Simulation::restart_idle_timer(NodeState& node, int peer) {
+void Simulation::restart_idle_timer(SimulatedNode& node, int peer) {
   start_timer(node, Timer::keepalive, peer, node.timeouts.keepalive_delay);
   start_timer(node, Timer::idle, peer, node.timeouts.idle_timeout);
 }
 
-void Simulation::expire_idle_timer(NodeState& node, int peer) {
+void Simulation::expire_idle_timer(SimulatedNode& node, int peer) {
   log(node, LogMessage::idle);
   if (!std::exchange(node.peers[peer].is_idle, true)) observe({Topic::connection, node.number, peer}, kIdle);
   quorum_sees_connection(node, peer, false);

@@ -9,7 +9,7 @@
 
 namespace o2lab::model {
 
-void Simulation::quorum_sees_member(NodeState& node, int peer, bool is_live) {
+void Simulation::quorum_sees_member(SimulatedNode& node, int peer, bool is_live) {
   QuorumState& quorum = node.quorum;
   if (is_live && !quorum.connected[peer]) {
     quorum.awaited.set(peer);
@@ -23,7 +23,7 @@ void Simulation::quorum_sees_member(NodeState& node, int peer, bool is_live) {
   stop_awaiting(node, peer);
 }
 
-void Simulation::quorum_sees_connection(NodeState& node, int peer, bool is_working) {
+void Simulation::quorum_sees_connection(SimulatedNode& node, int peer, bool is_working) {
   if (shape_.membership == Membership::symlinks) return;
   if (is_working) {
     stop_awaiting(node, peer);
@@ -34,20 +34,20 @@ void Simulation::quorum_sees_connection(NodeState& node, int peer, bool is_worki
   node.quorum.connected[peer] = is_working;
 }
 
-void Simulation::expire_quorum_delay(NodeState& node, int peer) {
+void Simulation::expire_quorum_delay(SimulatedNode& node, int peer) {
   if (!shape_.has_quorum_fixes) node.quorum.may_have_stale_decision = true;
   if (node.quorum.awaited[peer] || !has_quorum_fixes_) node.quorum.is_decision_pending = true;
   stop_awaiting(node, peer);
 }
 
-void Simulation::stop_awaiting(NodeState& node, int peer) {
+void Simulation::stop_awaiting(SimulatedNode& node, int peer) {
   QuorumState& quorum = node.quorum;
   if (!quorum.awaited[peer]) return;
   if (quorum.awaited.reset(peer).none() && std::exchange(quorum.is_decision_pending, false))
     node.timers.set(Timer::quorum_decision, 0, now_ + up_to(lag_ / 4));
 }
 
-void Simulation::make_quorum_decision(NodeState& node) {
+void Simulation::make_quorum_decision(SimulatedNode& node) {
   node.timers.cancel(Timer::quorum_decision, 0);
   if (shape_.membership == Membership::symlinks) return;
   if (has_quorum_fixes_ && node.quorum.awaited.any()) {

@@ -32,7 +32,7 @@ bool Simulation::has_link_fault(int from, int to, Verb verb) const {
   return fault != nullptr && fault->verb == verb;
 }
 
-void Simulation::send(NodeState& node, int peer, const Segment& segment) {
+void Simulation::send(SimulatedNode& node, int peer, const Segment& segment) {
   std::vector<BlockedSocket>& blocked = node.peers[peer].blocked;
   if (const auto socket = std::ranges::find(blocked, segment.socket, &BlockedSocket::socket);
       socket != blocked.end()) {
@@ -52,7 +52,7 @@ void Simulation::send(NodeState& node, int peer, const Segment& segment) {
 }
 
 /// Returns whether the peer has acknowledged all segments of the socket.
-bool Simulation::transmit(NodeState& node, int peer, BlockedSocket& socket) {
+bool Simulation::transmit(SimulatedNode& node, int peer, BlockedSocket& socket) {
   const int self = node.number;
   socket.retry_at = kNever;
   if (!nodes_[peer].is_on() || has_link_fault(self, peer, Verb::cut)) return false;
@@ -88,14 +88,14 @@ bool Simulation::transmit(NodeState& node, int peer, BlockedSocket& socket) {
   return true;
 }
 
-void Simulation::retransmit(NodeState& node, int peer) {
+void Simulation::retransmit(SimulatedNode& node, int peer) {
   for (BlockedSocket& socket : std::exchange(node.peers[peer].blocked, {}))
     if (socket.retry_at > now_ || !transmit(node, peer, socket))
       node.peers[peer].blocked.push_back(std::move(socket));
   set_retransmit_timer(node, peer);
 }
 
-void Simulation::set_retransmit_timer(NodeState& node, int peer) {
+void Simulation::set_retransmit_timer(SimulatedNode& node, int peer) {
   Duration first = kNever;
   for (const BlockedSocket& socket : node.peers[peer].blocked) first = std::min(first, socket.retry_at);
   node.timers.set(Timer::retransmit, peer, first);
@@ -103,7 +103,7 @@ void Simulation::set_retransmit_timer(NodeState& node, int peer) {
 
 /// A paused node receives its frames when it resumes.
 void Simulation::deliver(int from, int to, const Segment& segment) {
-  NodeState& receiver = nodes_[to];
+  SimulatedNode& receiver = nodes_[to];
   if (!receiver.is_on() || has_link_fault(from, to, Verb::cut)) return;
   receiver.peers[from].unread.push_back(segment);
   if (receiver.timers.is_pending(Timer::receive, from)) return;
@@ -113,7 +113,7 @@ void Simulation::deliver(int from, int to, const Segment& segment) {
 }
 
 void Simulation::schedule_retransmissions() {
-  for (NodeState& node : nodes_)
+  for (SimulatedNode& node : nodes_)
     for (int peer = 1; peer <= shape_.nodes; ++peer) {
       if (node.peers[peer].blocked.empty() || node.paused_since || !nodes_[peer].is_on() ||
           has_link_fault(node.number, peer, Verb::cut))

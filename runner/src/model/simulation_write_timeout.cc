@@ -8,7 +8,7 @@
 
 namespace o2lab::model {
 
-void Simulation::arm_write_timeout(NodeState& node, int region) {
+void Simulation::arm_write_timeout(SimulatedNode& node, int region) {
   RegionState& state = node.regions[region];
   if (!state.is_running || state.heartbeats_until_steady > 0) return;
   state.has_failed = state.is_negotiation_due = false;
@@ -18,7 +18,7 @@ void Simulation::arm_write_timeout(NodeState& node, int region) {
 }
 
 /// With global heartbeat, a node survives as long as more than half of its regions work.
-void Simulation::expire_write_timeout(NodeState& node, int region) {
+void Simulation::expire_write_timeout(SimulatedNode& node, int region) {
   if (shape_.membership == Membership::global_heartbeat) {
     observe({Topic::write_timeout, node.number}, 1);
     node.regions[region].has_failed = node.regions[region].counts_for_quorum;
@@ -29,7 +29,7 @@ void Simulation::expire_write_timeout(NodeState& node, int region) {
   fence(node, kByDiskTimeout);
 }
 
-void Simulation::negotiate(NodeState& node, int region) {
+void Simulation::negotiate(SimulatedNode& node, int region) {
   RegionState& state = node.regions[region];
   state.is_negotiation_due = state.recipients.any();
   // A disk that returns errors has failed, and has not merely stalled.
@@ -50,7 +50,7 @@ void Simulation::negotiate(NodeState& node, int region) {
 }
 
 /// Each message waits for its connection and for its answer, and so holds up the following ones.
-void Simulation::send_negotiation_messages(NodeState& node, int region) {
+void Simulation::send_negotiation_messages(SimulatedNode& node, int region) {
   RegionState& state = node.regions[region];
   for (const int peer : elements_of(state.recipients)) {
     if (!node.peers[peer].has_error) {
@@ -66,7 +66,7 @@ void Simulation::send_negotiation_messages(NodeState& node, int region) {
   if (std::exchange(state.is_negotiation_due, false)) start_timer(node, Timer::negotiation, region, 0s);
 }
 
-void Simulation::receive_negotiation_message(NodeState& node, int peer, const Segment& segment) {
+void Simulation::receive_negotiation_message(SimulatedNode& node, int peer, const Segment& segment) {
   RegionState& state = node.regions[segment.region];
   if (segment.type == Segment::Type::answer) {
     state.recipients.reset(peer);

@@ -6,6 +6,7 @@
 #include "base/pass_time.h"
 #include "base/strings.h"
 #include "bugs/kernel_bugs.h"
+#include "caseapi/series_parts.h"
 #include "judge/case_skip.h"
 #include "kernel/custom_kernels.h"
 #include "model/cluster_model.h"
@@ -37,18 +38,18 @@ void require_cluster_for_sequences(const Lab& lab) {
 model::ClusterShape shape_of(Lab& lab) {
   require_cluster_for_sequences(lab);
   const Topology& topology = lab.topology();
-  const auto all_have_part = [&](const char* part) {
-    return std::ranges::all_of(
-        lab.nodes(), [&](const Node* node) { return missing_part_reason(node->kernel(), part).empty(); });
+  const auto has_series = [](const Node* node) {
+    return missing_part_reason(node->kernel(), series_part::kFirstUserModePart).empty();
   };
+  const auto is_quorum_bug = [](const Bug& bug) { return bug.id == "quorum-not-decided-again"; };
   return {.nodes = lab.spec().nodes,
           .regions = lab.spec().volumes,
           .membership = !lab.has_disk_heartbeat()        ? model::Membership::symlinks
                         : has_global_heartbeat(topology) ? model::Membership::global_heartbeat
                                                          : model::Membership::local_heartbeat,
           .timeouts = topology.timeouts(),
-          .has_quorum_fixes = all_have_part("01"),
-          .has_membership_series = all_have_part("10")};
+          .has_quorum_fixes = std::ranges::none_of(possible_bugs_of(lab), is_quorum_bug),
+          .has_membership_series = std::ranges::all_of(lab.nodes(), has_series)};
 }
 
 Finding finding_of(const std::vector<model::Disagreement>& disagreements, TimePoint step_began) {
@@ -115,7 +116,7 @@ class SequenceRun {
 /// Returns why the nodes do not trace their decisions, or an empty string.
 std::string missing_trace_reason(Lab& lab) {
   for (const Node* node : lab.nodes()) {
-    if (missing_part_reason(node->kernel(), "00").empty()) continue;
+    if (missing_part_reason(node->kernel(), series_part::kGeneralFixesPart).empty()) continue;
     std::string reason = unmet_option_reason(
         node->kernel(), {{"CONFIG_KPROBE_EVENTS", "y"}, {"CONFIG_OCFS2_DEBUG_MASKLOG", "y"}});
     if (!reason.empty()) return reason;

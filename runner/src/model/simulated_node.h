@@ -165,7 +165,7 @@ struct QuorumState {
   bool may_have_stale_decision = false;
 };
 
-struct NodeState {
+struct SimulatedNode {
   int number = 0;
   int boot = 0;  ///< unique for each power-on; 0 while the node is off
   std::optional<Duration> paused_since = {};
