@@ -77,8 +77,8 @@ LAB_CASE(
 }
 
 /// Lets one node change a file that the other has cached, and then the other take the lock for reading or for
-/// writing. Runs every `stride`th combination of a change and an access. A stride of 3 still has each change
-/// and each access.
+/// writing. Overwrites allocate nothing, so they depend most on the wait for writeback, and get each access.
+/// The other changes get every `stride`th access.
 void hand_over_in_each_way(ProgramVolume& volume, int stride) {
   int row = 0;
   for (const char* change : {"write a offset=4000 length=9000", "mmap-write a offset=4000 length=9000",
@@ -88,7 +88,8 @@ void hand_over_in_each_way(ProgramVolume& volume, int stride) {
     for (const char* access :
          {"read a length=65536", "direct-read a length=65536", "mmap-read a length=65536",
           "write a offset=4090 length=10 byte=2", "punch a offset=4096 length=4096"}) {
-      if (row++ % stride != 0) continue;
+      const bool overwrites = contains(change, "offset=4000");
+      if (row++ % stride != 0 && !overwrites) continue;
       const int giver = 1 + row % 2, taker = 3 - giver;
       // With coherency=buffered, a direct overwrite leaves the cache of other nodes alone. So the direct
       // write always goes into a hole.
