@@ -2,6 +2,7 @@
 // The scenarios of `o2lab sweep`, and tests of the triggers.
 #include <gtest/gtest.h>
 
+#include "base/case_skipped.h"
 #include "bugs/kernel_bugs.h"
 #include "caseapi/recovery_master.h"
 #include "caseapi/series_parts.h"
@@ -59,12 +60,13 @@ void with_disk_heartbeat(CaseSpec& spec) {
   FromPart(series_part::kGeneralFixesPart)(spec);
 }
 
-/// On a kernel that may have one of `bugs`, the scenario runs without the triggered death. These bugs end in
-/// hangs, during which a node can spin for minutes.
+/// Skips the case on a kernel that may have one of `bugs`. These bugs end in hangs, during which a node can
+/// spin for minutes.
 void run_point(Lab& lab, CaseBody scenario, const FaultTrigger& trigger,
                const std::vector<std::string>& bugs) {
   for (const std::string& bug : bugs)
-    if (avoid_known_bug(lab, bug)) return scenario(lab);
+    if (avoid_known_bug(lab, bug))
+      throw CaseSkipped("the kernel may have the bug " + bug + "; --known-bugs strict runs the case anyway");
   const NodeRole master =
       recovery_master_error(lab, NodeRole::receiver()).empty() ? NodeRole::receiver() : NodeRole::all();
   lab.kill_at(trigger.recovered_by(master).in_section(), NodeRole::sender());
