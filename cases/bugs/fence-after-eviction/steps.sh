@@ -26,13 +26,22 @@ sleep "$((ticks * 1000 / hz))e-3"
 EOF
 expect_death node2 disk_timeout $((timeout * 8 / 7 + 5))
 fault disk-hang node2 --writes --heartbeat
+hung_at=$(node2 'cut -d. -f1 /proc/uptime')
 
 # The writer starts late, so that its changes are only in the journal. It ends with the node.
 sleep $((timeout - 8))
-acks=$(node2 'while echo >>/mnt/log && sync /mnt/log; do echo synced; sleep 0.5; done' || true)
+acks=$(node2 'while echo >>/mnt/log && sync /mnt/log; do IFS=. read -r now _ </proc/uptime; echo synced $now; sleep 0.5; done' || true)
 wait_for_death node2
 synced=$(grep -c synced <<<"$acks")
 wait_until 60 node1 'dmesg | grep "End replay journal"'
 present=$(node1 'wc -l </mnt/log')
 echo "node 2 has synced $synced lines, and node 1 reads $present"
-((present >= synced))
+last_sync=$(awk '$1 == "synced" { time = $2 } END { print time }' <<<"$acks")
+echo "its last sync came $((last_sync - hung_at)) s after the fault, with a write timeout of $timeout s"
+# bug.toml matches only the first assertion. A loss after a punctual fence is another bug.
+if ((last_sync - hung_at > timeout)); then
+  ((present >= synced))
+else
+  lost_despite_punctual_fence=$((synced - present))
+  ((lost_despite_punctual_fence <= 0))
+fi
