@@ -12,6 +12,7 @@
 #include "judge/fence_oracle.h"
 #include "judge/heartbeat_record.h"
 #include "judge/timeline.h"
+#include "storage/volume_devices.h"
 
 namespace o2lab {
 
@@ -29,15 +30,26 @@ struct WriteTimeoutMessage {
   int node = 0;
   TimePoint at;
   Duration elapsed{};  ///< since the node's last successful heartbeat
+  std::optional<int> volume;
 };
 
-std::optional<WriteTimeoutMessage> parse_write_timeout_message(const Event& event) {
+/// Returns the volume on the device that the message names. Only a SCSI disk's name gives its device number.
+std::optional<int> volume_of_message(const Event& event, const VolumeDevices& devices) {
+  static const Pattern scsi_disk(" to device sd([a-p]) ");
+  constexpr int kMinorsPerDisk = 16;
+  const auto match = scsi_disk.find_first(event.fields.value("text", ""));
+  if (!match) return std::nullopt;
+  return devices.volume_of(event, fmt::format("8:{}", (match->groups.at(1).front() - 'a') * kMinorsPerDisk));
+}
+
+std::optional<WriteTimeoutMessage> parse_write_timeout_message(const Event& event,
+                                                               const VolumeDevices& devices) {
   if (!is_console_line_with(event, "Heartbeat write timeout to device")) return std::nullopt;
   static const Pattern elapsed(" after ([0-9]{1,10}) milliseconds");
   const auto match = elapsed.find_first(event.fields.value("text", ""));
   if (!match) return std::nullopt;
-  return WriteTimeoutMessage{event.node, event.at,
-                             std::chrono::milliseconds(std::stoll(match->groups.at(1)))};
+  return WriteTimeoutMessage{event.node, event.at, std::chrono::milliseconds(std::stoll(match->groups.at(1))),
+                             volume_of_message(event, devices)};
 }
 
 /// Returns the last message before each death by disk timeout. With global heartbeat, a node survives the
@@ -45,8 +57,9 @@ std::optional<WriteTimeoutMessage> parse_write_timeout_message(const Event& even
 std::vector<WriteTimeoutMessage> fatal_write_timeouts(const std::vector<Event>& timeline) {
   std::vector<WriteTimeoutMessage> out;
   std::map<int, WriteTimeoutMessage> last;
+  const VolumeDevices devices(timeline);
   for (const Event& event : timeline) {
-    if (const auto message = parse_write_timeout_message(event)) last[event.node] = *message;
+    if (const auto message = parse_write_timeout_message(event, devices)) last[event.node] = *message;
     if (!event.is(event_type::kNodeDied)) continue;
     const auto entry = last.extract(event.node);
     if (entry && event.fields.value("cause", "") == name_of(Cause::disk_timeout))
@@ -60,23 +73,22 @@ struct ArmingHeartbeat {
   Duration dead_time{};
 };
 
-/// Returns the heartbeat that armed the timeout: the newest one in the regions that have been silent for the
-/// elapsed time. The message cannot date the timeout, because a console line may reach the host late.
+/// Returns the heartbeat that armed the timeout, if its region is known and has been silent for the elapsed
+/// time. The message cannot date the timeout, because a console line may reach the host late.
 std::optional<ArmingHeartbeat> find_arming_heartbeat(const WriteTimeoutMessage& message,
                                                      const DiskRecord& record,
                                                      const std::map<int, HeartbeatRegion>& regions) {
-  std::optional<ArmingHeartbeat> out;
-  for (const auto& [volume, region] : regions) {
-    const auto requests = record.find({message.node, volume});
-    if (requests == record.end()) continue;
-    std::optional<ArmingHeartbeat> last;
-    for (const HeartbeatWrite& write : heartbeat_writes(requests->second, region))
-      if (write.good() && write.checksum_ok && *write.finished <= message.at)
-        last = ArmingHeartbeat{*write.finished, std::chrono::milliseconds(write.block.dead_ms)};
-    if (last && last->at + message.elapsed <= message.at + kElapsedTimeError && (!out || last->at > out->at))
-      out = last;
-  }
-  return out;
+  if (!message.volume && regions.size() != 1) return std::nullopt;
+  const auto region = message.volume ? regions.find(*message.volume) : regions.begin();
+  if (region == regions.end()) return std::nullopt;
+  const auto requests = record.find({message.node, region->first});
+  if (requests == record.end()) return std::nullopt;
+  std::optional<ArmingHeartbeat> last;
+  for (const HeartbeatWrite& write : heartbeat_writes(requests->second, region->second))
+    if (write.good() && write.checksum_ok && *write.finished <= message.at)
+      last = ArmingHeartbeat{*write.finished, std::chrono::milliseconds(write.block.dead_ms)};
+  if (last && last->at + message.elapsed > message.at + kElapsedTimeError) return std::nullopt;
+  return last;
 }
 
 /// True if a negotiation or a fault of the whole node may have delayed the timeout since `armed_at`.

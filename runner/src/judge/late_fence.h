@@ -27,6 +27,7 @@ struct LateFence {
 ///   lower threshold.
 /// - The node was paused, starved or had a wrong clock, or its timeout was extended by negotiation.
 /// - The node kept writing heartbeats that its peers did not see.
+/// With several regions, only timeouts of plain SCSI disks are judged.
 /// Without a mounted volume there is no eviction. `timeline` is sorted by time, and `regions` is by volume.
 std::vector<LateFence> find_late_fences(const std::vector<Event>& timeline, const DiskRecord& record,
                                         const std::map<int, HeartbeatRegion>& regions);

@@ -78,7 +78,8 @@ class Lab {
     events.push_back({at(t), node, source, kind, std::move(fields), 0});
     return *this;
   }
-  AuditResult audit() const { return audit_down_nodes_stopped_heartbeating(events, record, {{0, kRegion}}); }
+  AuditResult audit() const { return audit_down_nodes_stopped_heartbeating(events, record, regions); }
+  std::map<int, HeartbeatRegion> regions = {{0, kRegion}};
   std::vector<Event> events;
   DiskRecord record;
 };
@@ -212,12 +213,15 @@ class LateFenceAudit : public testing::Test {
   std::vector<std::string> findings(double t = 22.01, int elapsed_ms = 12000,
                                     const char* cause = "disk_timeout") {
     const Lab before = lab_;
-    line(t, 2, "Heartbeat write timeout to device sda after " + std::to_string(elapsed_ms) + " milliseconds");
+    line(t, 2,
+         "Heartbeat write timeout to device " + device_ + " after " + std::to_string(elapsed_ms) +
+             " milliseconds");
     add(t + 0.1, 2, event_type::kNodeDied, {{"cause", cause}});
     std::ranges::stable_sort(lab_.events, {}, &Event::at);
     return std::exchange(lab_, before).audit().findings;
   }
   Lab lab_;
+  std::string device_ = "sda";
 };
 
 TEST_F(LateFenceAudit, FindsFenceAfterEvictionOnce) {
@@ -251,6 +255,20 @@ TEST_F(LateFenceAudit, IgnoresNodeThatKeptWriting) {
   evict(19);
   lab_.beats(12, 20);
   EXPECT_THAT(findings(), IsEmpty());
+}
+
+TEST_F(LateFenceAudit, JudgesOnlyTheRegionOfTheNamedDevice) {
+  evict(19);
+  device_ = "dm-0";
+  EXPECT_EQ(findings().size(), 1u) << "there is only one region";
+  lab_.regions[1] = kRegion;
+  lab_.record[{2, 1}] = lab_.record.at({2, 0});
+  lab_.beats(12, 20);
+  EXPECT_THAT(findings(), IsEmpty()) << "the region is unknown";
+  device_ = "sda";
+  EXPECT_THAT(findings(), IsEmpty()) << "only the other region was silent";
+  device_ = "sdb";
+  EXPECT_EQ(findings().size(), 1u);
 }
 
 TEST_F(LateFenceAudit, IgnoresExtendedTimeout) {
