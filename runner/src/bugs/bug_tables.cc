@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "base/pattern.h"
+#include "base/strings.h"
 #include "base/valid_text.h"
 #include "bugs/toml_entries.h"
 #include "stack/file_systems.h"
@@ -37,8 +38,9 @@ std::string read_text_like(const toml::table& table, const char* key, const Patt
 
 KernelCondition read_kernel_condition(const toml::table& table, const std::string& place) {
   static const Pattern version(R"([0-9]+\.[0-9]+)"), option("(?!CONFIG_)[A-Z0-9_]+");
+  static const Pattern releases(R"(([0-9]+\.[0-9]+\.[0-9]+, )*[0-9]+\.[0-9]+(\.[0-9]+)?)");
   return {read_text_like(table, "since", version, "6.12", place),
-          read_text_like(table, "before", version, "6.12", place),
+          read_text_like(table, "before", releases, "6.12", place),
           read_text_like(table, "config", option, "PROVE_LOCKING", place)};
 }
 
@@ -91,6 +93,8 @@ LogSignature read_log_signature(const toml::table& table, const Bug& bug) {
                    optional_flag(table, "ambiguous", place),
                    own.since.empty() ? bug.condition.since : own.since,
                    own.before.empty() ? bug.condition.before : own.before};
+  // The release in a log, such as 6.1.0-47-amd64, need not show the stable version, so backports are ignored.
+  if (!out.before.empty()) out.before = split_words(out.before).back();
   if (out.report.empty() && out.blocked.empty() && out.lines.empty())
     fail(ErrorKind::input, "{}: [[logged]] has no pattern: set report, blocked or lines", place);
   return out;

@@ -34,9 +34,23 @@ std::set<std::string> fixes_in(const KernelBuild& kernel) {
   return out;
 }
 
+/// `releases` lists the first release with a fix in each stable series, such as "6.1.180, 6.12.90, 7.1". All
+/// series after the last one have the fix.
+bool has_upstream_fix(const KernelBuild& kernel, const std::string& releases) {
+  const std::string version = source_field(kernel, "version");
+  std::string release;
+  for (const std::string& entry : split_at(releases, ',')) {
+    release = trimmed(entry);
+    if (std::ranges::count(release, '.') == 2 &&
+        source_field(kernel, "base") == release.substr(0, release.rfind('.')))
+      return ::strverscmp(version.c_str(), release.c_str()) >= 0;
+  }
+  return is_since(kernel, release);
+}
+
 bool meets_condition(const KernelBuild& kernel, const KernelCondition& condition) {
   return (condition.since.empty() || is_since(kernel, condition.since)) &&
-         (condition.before.empty() || !is_since(kernel, condition.before)) &&
+         (condition.before.empty() || !has_upstream_fix(kernel, condition.before)) &&
          (condition.config.empty() ||
           contains(read_file_or_empty(kernel.dir / "config"), "CONFIG_" + condition.config + "=y"));
 }

@@ -76,6 +76,20 @@ TEST(KernelBugs, VersionsAndOptionsLimitABug) {
   EXPECT_FALSE(may_have(kUnfixed + "config = 'B'", kTree, dir.path()));
 }
 
+TEST(KernelBugs, BackportLimitsABugInItsStableSeries) {
+  const auto is_affected = [](const std::string& base, const char* rest) {
+    const nlohmann::json info = {{"source", {{"base", base}, {"version", base + rest}}}};
+    return may_have(kUnfixed + "before = '6.1.180, 7.3.4'", info.dump().c_str());
+  };
+  EXPECT_TRUE(is_affected("5.10", ".262-1"));
+  EXPECT_TRUE(is_affected("6.1", ".99-1"));
+  EXPECT_FALSE(is_affected("6.1", ".180-1"));
+  EXPECT_TRUE(is_affected("6.12", ".200"));
+  EXPECT_TRUE(is_affected("7.3", ".0-rc5"));
+  EXPECT_FALSE(is_affected("7.3", ".10"));
+  EXPECT_FALSE(is_affected("7.4", ".0"));
+}
+
 TEST(KernelBugs, PatchedKernelsHaveOnlyUnfixedBugs) {
   const fs::path fixes = repository_root() / "kernel-config/fixes";
   for (const char* version : {"6.1", "6.12", "7.3"}) {
