@@ -28,6 +28,16 @@ down-late Failover.DirtyJournalIsReplayedAndLocksAreGranted: node[12] declared n
 down-lost Failover.DirtyJournalIsReplayedAndLocksAreGranted: node1 got no event that node3 is down; node2 got one
 orphans-kept Recovery.FileDeletedAndOpenOnTheDeadNode: orphan_dir:000[0-9] has inode [0-9]+ of 4194304 bytes
 write-after-fence Nemesis.RandomFaultsCostOnlyTheirVictims: node ?3.*(wrote|write).*recover
+o2hb-no-generation Nemesis.EachLocalRegionHasItsOwnMembers: model of o2cb
+o2hb-start-never-fails Nemesis.EachLocalRegionHasItsOwnMembers: model of o2cb
+o2hb-bad-crc-ignored Nemesis.DiskFaultsFenceAtTheWriteTimeout: model of o2cb
+o2hb-misses-add-up Nemesis.DiskFaultsFenceAtTheWriteTimeout: model of o2cb
+o2hb-no-quorum-region Nemesis.GlobalHeartbeatNeedsMostOfItsRegions: model of o2cb
+o2quo-even-minority-stays Nemesis.QuorumCountsOnlyLiveNodes: model of o2cb
+o2quo-no-tie-break Nemesis.QuorumCountsOnlyLiveNodes: model of o2cb
+o2net-connect-expires-early Nemesis.LostConnectionsRecoverOrLeadToADecision: model of o2cb
+o2net-idle-never-recovers Nemesis.LostConnectionsRecoverOrLeadToADecision: model of o2cb
+o2net-peer-count-leaks Nemesis.NodesJoinOnlyWithTheSameSettings: model of o2cb
 fs-acl-cache SharedChanges.RightsAndTimes: ACL, on node 2
 fs-lvb-gid SharedChanges.RightsAndTimes: owner, on node 2
 fs-lvb-size SharedChanges.RightsAndTimes: size above 4 GiB, on node 2
@@ -71,8 +81,10 @@ gfs2-journal-forgotten Workload.KillOfOneOfThree/dlm_gfs2: the journals of slots
 gfs2-stale-pages Workload.QuietRunIsConsistent/dlm_gfs2: stale read|lost acknowledged write
 '
 
-# These defects change lines that the lab's patches add or change.
+# These defects change lines that the lab's patches add, change or move, or have such lines as context.
 needs_lab_patches=' fence-late down-late fs-cow-hole-end fs-own-slot '
+needs_lab_patches+='o2hb-no-generation o2hb-start-never-fails o2hb-bad-crc-ignored o2hb-misses-add-up o2hb-no-quorum-region '
+needs_lab_patches+='o2quo-no-tie-break o2net-idle-never-recovers '
 
 list_unpatched() { awk -v others="$needs_lab_patches" 'NF && !index(others, " " $1 " ") { print "none-" $1 }' <<<"$wanted"; }
 
@@ -107,8 +119,12 @@ for defect in "${defects[@]}"; do
   name=${rest%%: *} text=${rest#*: }
   "$repository/kernel-config/variant.sh" "stock@$defect" >"$tmp/build-$defect" 2>&1 || { not_ok "$defect builds" "$(tail -n 5 "$tmp/build-$defect")"; continue; }
   code=0 options=()
-  [[ $name != Nemesis.* ]] || options=(--schedule "$isolation" --shrink 0)
-  [[ $name == */* ]] || options+=(--topology short)
+  case $name in
+    Nemesis.RandomFaultsCostOnlyTheirVictims) options=(--schedule "$isolation" --shrink 0 --topology short) ;;
+    Nemesis.*) options=(--shrink 0) ;; # A fixed sequence has its own faults and topology.
+    */*) ;;
+    *) options=(--topology short) ;;
+  esac
   env "${env_of_lab[@]}" "$O2LAB" run "$name" "${options[@]}" --bundles 0 --kernel "stock@$defect" --results "$tmp/results-$defect" >"$tmp/out-$defect" 2>&1 \
     </dev/null || code=$?
   check "$defect makes $name fail" test "$code" = 1
