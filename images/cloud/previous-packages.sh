@@ -6,7 +6,7 @@ set -euo pipefail
 
 unset CDPATH
 root=$(cd "$(dirname "$0")/../.." && pwd)
-previous_release=520bbca
+previous_release=6e9c787
 checkout=$root/build/servers/release-$previous_release
 (($#)) || set -- kernel-config/dkms images/agent
 
