@@ -40,8 +40,8 @@ LAB_CASE(
     # The nodes stay up, but their peers see no valid heartbeat.
     disk-corrupt node3 --writes --for dead_time+4s
     disk-stale node1 --for dead_time+6s
-    disk-fail node1 --writes --for write_timeout+2s; disk-drop node3 --for write_timeout+5s
-    disk-fail node2 --reads --for write_timeout+2s
+    disk-fail node1 --writes --for disk_deadline+2s; disk-drop node3 --for disk_deadline+5s
+    disk-fail node2 --reads --for disk_deadline+2s
   )");
 }
 
@@ -52,11 +52,11 @@ LAB_CASE(
   run_fault_sequence(lab, R"(
     disk-hang all --writes --for write_timeout+write_timeout
     # The requests of the first stall no longer count.
-    disk-hang node1 --for write_timeout+2s
+    disk-hang node1 --for disk_deadline+2s
     # Node 2 has taken over, and does not wait for the dead node.
     disk-hang all --for write_timeout+write_timeout
     power-on node1; start node1
-    disk-hang node1,node2 --for write_timeout+3s; disk-fail node3 --for write_timeout+3s
+    disk-hang node1,node2 --for disk_deadline+3s; disk-fail node3 --for disk_deadline+3s
   )");
 }
 
@@ -71,7 +71,7 @@ LAB_CASE(Nemesis, NodesJoinOnlyWithTheSameSettings, local_heartbeat, Nodes(3),
     stop node2; set-keepalive-delay node2; remove-peer node2 node3; start node2 --at 3s
     add-peer node2
     # The refused connections have left nothing that delays a decision.
-    cut node2 --for idle_timeout+quorum_delay+4s
+    cut node2 --for quorum_deadline+2s
   )");
 }
 
@@ -86,13 +86,13 @@ LAB_CASE(
     cut node3 node1 --for idle_timeout+1s; reset-connections node1 node3 --for idle_timeout+idle_timeout+2s
     stop node2
     # Node 1 has no majority, but waits for its first connection to the newcomer.
-    cut node1 --for idle_timeout+quorum_delay+4s; start node2
+    cut node1 --for quorum_deadline+2s; start node2
     # The quorum delay of this silence must not shorten the next one.
     pause node3 --for idle_timeout+2s
     # Nodes 1 and 3 keep quorum through node 2, until that node leaves.
-    cut node1 node3 --for idle_timeout+quorum_delay+10s; stop node2 --at idle_timeout+quorum_delay+4s
+    cut node1 node3 --for quorum_deadline+8s; stop node2 --at quorum_deadline+2s
     power-on node3; start all
-    cut node1 --one-way --for idle_timeout+quorum_delay+7s
+    cut node1 --one-way --for quorum_deadline+5s
   )");
 }
 
@@ -102,12 +102,12 @@ LAB_CASE(
         "with five to two live nodes, the majority or the half with the lowest live node survives a split")) {
   run_fault_sequence(lab, R"(
     # Node 1 reaches two of five nodes, and node 3 reaches three.
-    cut node1 node3,node4,node5 --for idle_timeout+quorum_delay+4s; cut node3 node4 --for idle_timeout+quorum_delay+4s
+    cut node1 node3,node4,node5 --for quorum_deadline+2s; cut node3 node4 --for quorum_deadline+2s
     # The lowest of four nodes is alone.
-    cut node2 --for idle_timeout+quorum_delay+4s
+    cut node2 --for quorum_deadline+2s
     power-on node2; start node2
     # Nodes 4 and 5 each reach half of the nodes, but only node 4 reaches the lowest.
-    cut node5 node2,node4 --for idle_timeout+quorum_delay+4s; cut node3 node4 --for idle_timeout+quorum_delay+4s
+    cut node5 node2,node4 --for quorum_deadline+2s; cut node3 node4 --for quorum_deadline+2s
     # The decision waits until the fate of node 2 is known.
     cut node3 node4 --for idle_timeout+quorum_delay+dead_time; kill node2 --at quorum_delay-4s
   )");
@@ -126,7 +126,7 @@ LAB_CASE(
     # The node returns before its peer has missed it.
     kill node2; power-on node2; start all
     pause node1 --for dead_time+3s; clock node2 --by 1h --for 5s
-    disk-hang node1 --volume 1 --for write_timeout+2s
+    disk-hang node1 --volume 1 --for disk_deadline+2s
   )");
 }
 
@@ -137,14 +137,14 @@ LAB_CASE(
   run_fault_sequence(lab, R"(
     # A region that has recovered no longer counts as failed.
     disk-hang node2 --volume 0 --for dead_time+3s
-    stop all --volume 3; disk-fail node2 --volume 1 --for write_timeout+2s
+    stop all --volume 3; disk-fail node2 --volume 1 --for disk_deadline+2s
     # Region 3 does not count while only one node uses it.
     start node2
-    disk-fail node2 --volume 2,3 --for write_timeout+2s
+    disk-fail node2 --volume 2,3 --for disk_deadline+2s
     start node1
-    disk-hang node2 --volume 0,3 --for write_timeout+2s
+    disk-hang node2 --volume 0,3 --for disk_deadline+2s
     stop node1; start node1 --volume 2 --at 2s
-    disk-fail node1 --for write_timeout+2s
+    disk-fail node1 --for disk_deadline+2s
   )");
 }
 
@@ -153,7 +153,7 @@ LAB_CASE(
     Guards(
         "in user mode, faults change no membership, a restarted node needs new links, and only the own link of a region in use fences a node")) {
   run_fault_sequence(lab, R"(
-    cut node3 node1,node2 --for idle_timeout+quorum_delay+4s; disk-hang node1 --for write_timeout+2s
+    cut node3 node1,node2 --for quorum_deadline+2s; disk-hang node1 --for disk_deadline+2s
     unlink node1 node2 --volume 0
     unlink node1 node2 --volume 1
     link node1

@@ -87,7 +87,9 @@ Duration parse_time(const std::string& word, const O2cbTimeouts& timeouts) {
   const std::map<std::string, Duration> named{{"write_timeout", timeouts.write_timeout()},
                                               {"dead_time", timeouts.dead_time()},
                                               {"idle_timeout", timeouts.idle_timeout},
-                                              {"quorum_delay", timeouts.still_up_delay()}};
+                                              {"quorum_delay", timeouts.still_up_delay()},
+                                              {"disk_deadline", timeouts.write_timeout_latest()},
+                                              {"quorum_deadline", timeouts.quorum_decision_latest()}};
   Duration sum = 0s;
   for (size_t from = 0; from < word.size();) {
     const size_t end = std::min(word.find_first_of("+-", from), word.size());
@@ -96,7 +98,7 @@ Duration parse_time(const std::string& word, const O2cbTimeouts& timeouts) {
     if (!time || *time > kMaxTime)
       fail(
           ErrorKind::input,
-          "{} is not a time of at most 1h: add or subtract terms such as 3s, write_timeout, dead_time, idle_timeout and quorum_delay",
+          "{} is not a time of at most 1h: add or subtract terms such as 3s, write_timeout, dead_time, idle_timeout, quorum_delay, disk_deadline and quorum_deadline",
           word);
     sum += from > 0 && word[from - 1] == '-' ? -*time : *time;
     from = end + 1;

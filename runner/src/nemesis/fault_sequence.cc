@@ -38,8 +38,9 @@ void require_cluster_for_sequences(const Lab& lab) {
 model::ClusterShape shape_of(Lab& lab) {
   require_cluster_for_sequences(lab);
   const Topology& topology = lab.topology();
-  const auto has_series = [](const Node* node) {
-    return missing_part_reason(node->kernel(), series_part::kFirstUserModePart).empty();
+  // The node is asked, because `o2lab series` swaps its modules. The check of the mode adds this parameter.
+  const auto has_series = [](Node* node) {
+    return node->run("test -e /sys/module/ocfs2_nodemanager/parameters/take_over").ok();
   };
   const auto is_quorum_bug = [](const Bug& bug) { return bug.id == "quorum-not-decided-again"; };
   return {.nodes = lab.spec().nodes,

@@ -98,14 +98,16 @@ class StepInjector {
     lab_.o2cb().configure({&node});
   }
 
-  /// Joins the lock domain of the region, as a mount does. That needs an answer from every member.
+  /// Joins the lock domain of the region, as a mount does. Every member must have linked the node there.
   bool use_region(Node& node, int volume, std::vector<Undo>& undo) {
     const std::string uuid = lab_.o2cb().uuid(volume);
-    if (!node.run(fmt::format("test -L {}/heartbeat/{}/{}", cluster_dir_, uuid, node.name())).ok())
+    const std::string has_link = fmt::format("test -L {}/heartbeat/{}/{}", cluster_dir_, uuid, node.name());
+    const auto admits_node = [&](Node* peer) {
+      return peer->running() && peer->run(has_link).ok() &&
+             (peer == &node || lab_.o2cb().connected_nodes(*peer).contains(node.number()));
+    };
+    if (!admits_node(&node) || !std::ranges::all_of(lab_.nodes(lab_.o2cb().live_nodes(node)), admits_node))
       return false;
-    for (Node* peer : lab_.nodes(lab_.o2cb().live_nodes(node)))
-      if (peer != &node && !(peer->running() && lab_.o2cb().connected_nodes(*peer).contains(node.number())))
-        return false;
     node.sh("mkdir /dlm/" + uuid);
     undo.emplace_back([&node, uuid] {
       if (node.running()) node.sh("rmdir /dlm/" + uuid);
