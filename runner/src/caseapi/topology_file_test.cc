@@ -40,9 +40,9 @@ std::string error_of(const std::string& text) {
 TEST(TopologyFiles, ShippedOnesLoad) {
   EXPECT_THAT(topology_names(lab_dir),
               ElementsAre("dlm-three-node", "five-node", "kernel-defaults", "one-node", "patient-three-node",
-                          "rolling-five-node", "rolling-three-node", "sixteen-node", "smp", "stack-five-node",
-                          "stack-kernel-defaults", "stack-smp", "stack-three-node", "three-node",
-                          "three-node-idle-first", "two-node"));
+                          "rolling-five-node", "rolling-three-node", "sequence-five-node", "sixteen-node",
+                          "smp", "stack-five-node", "stack-kernel-defaults", "stack-smp", "stack-three-node",
+                          "three-node", "three-node-idle-first", "two-node"));
   for (const std::string& name : topology_names(lab_dir)) {
     const Topology t = load_topology(lab_dir / (name + ".toml"));
     EXPECT_EQ(t.name, name);
@@ -197,7 +197,7 @@ TEST(TopologyErrors, UnknownNameListsTheKnownOnes) {
     EXPECT_THAT(
         error.what(),
         HasSubstr(
-            "use one of dlm-three-node, five-node, kernel-defaults, one-node, patient-three-node, rolling-five-node, rolling-three-node, sixteen-node, smp, stack-five-node, stack-kernel-defaults, stack-smp, stack-three-node, three-node, three-node-idle-first, two-node"));
+            "use one of dlm-three-node, five-node, kernel-defaults, one-node, patient-three-node, rolling-five-node, rolling-three-node, sequence-five-node, sixteen-node, smp, stack-five-node, stack-kernel-defaults, stack-smp, stack-three-node, three-node, three-node-idle-first, two-node"));
   }
   ::unsetenv("O2LAB_ROOT");
 }

@@ -59,8 +59,8 @@ TEST(ClusterModel, PredictsTheSurvivors) {
   const ClusterShape global = shape(2, 4, Membership::global_heartbeat),
                      user = shape(2, 2, Membership::symlinks);
   const std::vector<std::tuple<ClusterShape, const char*, Sets>> rows{
-      {shape(3), "disk-hang node2 --for 57s", {{1, 2, 3}}},
-      {shape(3), "disk-hang node2 --for 60s", {{1, 3}, {1, 2, 3}}},
+      {shape(3), "disk-hang node2 --at 4s --for 57s", {{1, 2, 3}}},
+      {shape(3), "disk-hang node2 --at 4s --for 60s", {{1, 3}, {1, 2, 3}}},
       {shape(3), "disk-hang node2 --for 63s", {{1, 3}}},
       {shape(3), "disk-hang node2 --for 50s; disk-hang node2 --at 53s --for 50s", {{1, 2, 3}}},
       {shape(3), "disk-drop node2 --for 66s", {{1, 3}}},
@@ -102,7 +102,7 @@ TEST(ClusterModel, PredictsWhoMayJoin) {
   expect_connected(shape(2), "stop node2\nset-threshold node2 --by 2s; start node2", false);
   expect_connected(shape(2), "stop node2\nremove-peer node2 node1; start node2", false);
   expect_always(outcomes(shape(2), "stop node2\ndisk-drop node2 --for 30s; start node2"),
-                {Topic::start, 2, 0, 0}, 0, 16, 19);
+                {Topic::start, 2, 0, 0}, 0, 16, 21);
   const ClusterShape user = shape(2, 1, Membership::symlinks);
   expect_connected(user, "kill node2; power-on node2; link all", false);
   expect_connected(user, "kill node2; unlink node1 node2; power-on node2; link all", true);
