@@ -3,6 +3,8 @@
 
 #include <fmt/format.h>
 
+#include <utility>
+
 namespace o2lab::model {
 
 namespace {
@@ -10,7 +12,7 @@ namespace {
 constexpr size_t kStates = 16;
 constexpr size_t kSimulationsToPredict = 24;
 /// A step is refused only after this many simulations. Most are accepted after kStates.
-constexpr size_t kMaxSimulationsToJudge = 8192;
+constexpr size_t kMaxSimulationsToJudge = 16384;
 constexpr size_t kMaxSimulationsToFindStates = 256;
 
 constexpr Duration kUsualLag = 40ms;
@@ -29,6 +31,10 @@ std::map<Subject, std::vector<int>> values_of(const Tracks& tracks, bool (*is_wa
   for (const auto& [subject, track] : tracks)
     if (is_wanted(subject)) out[subject] = track.values;
   return out;
+}
+
+bool end_alike(const std::vector<Observation>& one, const std::vector<Observation>& other) {
+  return values_of(tracks_of(one), outlasts_step) == values_of(tracks_of(other), outlasts_step);
 }
 
 Duration end_of(const std::vector<Change>& changes) {
@@ -81,6 +87,7 @@ std::vector<Disagreement> ClusterModel::judge(const StepRecord& step) {
   Outcomes with_same_fences, with_other_fences;
   std::vector<Simulation> next_states;
   for (size_t count = 1; count <= kMaxSimulationsToJudge; ++count) {
+    if (count > kMaxSimulationsToFindStates && count % 2 == 0) redraw_state(count / 2);
     Simulation simulation = states_[count % states_.size()];
     const Tracks tracks =
         tracks_of(simulation.run(step, ++next_seed_, kLags[(count + count / kStates) % kLags.size()]));
@@ -91,7 +98,8 @@ std::vector<Disagreement> ClusterModel::judge(const StepRecord& step) {
     const size_t needed = count < kMaxSimulationsToFindStates ? kStates : 1;
     if (count % kStates == 0 && next_states.size() >= needed &&
         with_same_fences.disagreements_with(real).empty()) {
-      states_ = std::move(next_states);
+      previous_states_ = std::exchange(states_, std::move(next_states));
+      previous_step_ = step;
       return {};
     }
   }
@@ -101,6 +109,16 @@ std::vector<Disagreement> ClusterModel::judge(const StepRecord& step) {
     out.push_back(
         {{}, step.length, "unexpected: the fences and final states of the nodes contradict each other"});
   return out;
+}
+
+/// A race in the previous step can leave state that none of the few kept simulations has, such as a missed
+/// sample.
+void ClusterModel::redraw_state(size_t index) {
+  if (previous_states_.empty()) return;
+  Simulation simulation = previous_states_[index % previous_states_.size()];
+  if (end_alike(simulation.run(previous_step_, ++next_seed_, kLags[index % kLags.size()]),
+                previous_step_.observations))
+    states_[index % states_.size()] = std::move(simulation);
 }
 
 bool ClusterModel::may_be_negotiating(int node) const {
@@ -117,11 +135,10 @@ StepRecord ClusterModel::assume(const std::vector<Change>& changes) {
     Simulation simulation = states_[i % states_.size()];
     const std::vector<Observation> observations = simulation.run(step, ++next_seed_, kUsualLag);
     if (i == 0) step.observations = observations;
-    if (values_of(tracks_of(observations), outlasts_step) ==
-        values_of(tracks_of(step.observations), outlasts_step))
-      next_states.push_back(std::move(simulation));
+    if (end_alike(observations, step.observations)) next_states.push_back(std::move(simulation));
   }
   states_ = std::move(next_states);
+  previous_states_.clear();
   return step;
 }
 

@@ -24,9 +24,13 @@ class ClusterModel {
   bool may_be_negotiating(int node) const;
 
  private:
+  void redraw_state(size_t index);
+
   O2cbTimeouts timeouts_;
   Duration settling_time_;
   std::vector<Simulation> states_;
+  std::vector<Simulation> previous_states_;  ///< those before previous_step_
+  StepRecord previous_step_;
   uint64_t next_seed_ = 0;
 };
 

@@ -89,7 +89,7 @@ TEST(ClusterModel, PredictsCausesAndTimes) {
   expect_always(outcomes(shape(3), "disk-fail node2 --for 70s"), {Topic::fence, 2}, kByDiskTimeout, 57.9,
                 62.2);
   expect_always(outcomes(shape(3), "cut node2 --for 110s"), {Topic::fence, 2}, kByQuorum, 93.9, 100.3);
-  expect_always(outcomes(shape(3), "kill node2 --at 4s"), {Topic::member, 1, 2}, 0, 63.9, 69.2);
+  expect_always(outcomes(shape(3), "kill node2 --at 4s"), {Topic::member, 1, 2}, 0, 63.9, 69.4);
   expect_always(outcomes(shape(3), "stop node2"), {Topic::member, 1, 2}, 0, 0, 2.1);
 }
 

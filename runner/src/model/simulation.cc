@@ -39,6 +39,13 @@ std::vector<Observation> Simulation::run(const StepRecord& step, uint64_t seed, 
   has_membership_series_ = shape_.has_membership_series || random_.one_in(2);
   // Another kernel may word a message differently.
   has_log_messages_ = shape_.has_membership_series || !random_.one_in(8);
+  // The timer wheel rounds the timers of a node to the same tick, and connections that began together stay in
+  // phase. Independent draws would hardly ever make all of them early.
+  const auto draw_shared_percent = [&] {
+    return random_.one_in(2) ? std::optional(random_.pick({0, 100, random_.below(100)})) : std::nullopt;
+  };
+  std::ranges::generate(slack_percent_, draw_shared_percent);
+  keepalive_phase_percent_ = draw_shared_percent();
   for (SimulatedNode& node : nodes_) redraw_hidden_state(node);
   schedule_retransmissions();
   for (const Change& change : step.changes) {
@@ -70,7 +77,7 @@ void Simulation::redraw_hidden_state(SimulatedNode& node) {
     // The last message can have arrived at any time within one keepalive delay.
     if (peer > node.number && node.peers[peer].is_connected && !node.peers[peer].is_idle &&
         nodes_[peer].peers[node.number].is_connected) {
-      const Duration age = up_to(node.timeouts.keepalive_delay);
+      const Duration age = part_of(node.timeouts.keepalive_delay, keepalive_phase_percent_);
       for (const auto& [one, other] : {std::pair(node.number, peer), std::pair(peer, node.number)}) {
         restart_idle_timer(nodes_[one], other);
         for (const Timer timer : {Timer::keepalive, Timer::idle})
@@ -131,7 +138,8 @@ void Simulation::fire(SimulatedNode& node, Timer timer, int index) {
 }
 
 void Simulation::start_timer(SimulatedNode& node, Timer timer, int index, Duration timeout) {
-  timeout += up_to(node.timeouts.slack(timeout) + (timer == Timer::heartbeat ? lag_ / 8 : lag_));
+  timeout += part_of(node.timeouts.slack(timeout) + (timer == Timer::heartbeat ? lag_ / 8 : lag_),
+                     slack_percent_[node.number]);
   node.timers.set(timer, index, now_ + timeout * 100 / (100 + node.drift_percent));
 }
 
@@ -143,6 +151,10 @@ Duration Simulation::up_to(Duration max) {
   // Rare outcomes and the bounds of windows come from the ends of a range.
   if (random_.one_in(4)) return random_.one_in(2) ? max : 0s;
   return Duration(random_.below(max.count()));
+}
+
+Duration Simulation::part_of(Duration max, std::optional<int64_t> percent) {
+  return percent ? max * *percent / 100 : up_to(max);
 }
 
 bool Simulation::loses_narrow_race() {

@@ -34,6 +34,8 @@ class Simulation {
   void start_timer(SimulatedNode& node, Timer timer, int index, Duration timeout);
   void start_timer_unless_pending(SimulatedNode& node, Timer timer, int index, Duration timeout);
   Duration up_to(Duration max);
+  /// Returns `percent` of `max` if it is set, and otherwise up_to(max).
+  Duration part_of(Duration max, std::optional<int64_t> percent);
   /// Returns true now and then, and only on a lagging host.
   bool loses_narrow_race();
   void observe(const Subject& subject, int value);
@@ -115,6 +117,8 @@ class Simulation {
   const StepRecord* step_ = nullptr;
   Duration step_began_ = 0s, lag_ = 0s;
   bool has_quorum_fixes_ = false, has_membership_series_ = false, has_log_messages_ = false;
+  PerNode<std::optional<int64_t>> slack_percent_ = {};
+  std::optional<int64_t> keepalive_phase_percent_;
   std::vector<Observation> observations_;
 };
 
