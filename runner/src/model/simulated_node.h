@@ -154,6 +154,8 @@ struct PeerState {
   Duration last_attempt = -1h;
   int linked_boot = 0;  ///< symlink membership: the boot of the peer that its links stand for
 
+  /// The last silence, which TCP may have measured as a round trip.
+  Duration silence = 0s, silence_ended = -1h;
   std::vector<Segment> unread = {};
   std::vector<BlockedSocket> blocked = {};  ///< may include closed sockets
 };

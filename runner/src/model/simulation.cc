@@ -45,6 +45,7 @@ std::vector<Observation> Simulation::run(const StepRecord& step, uint64_t seed, 
     return random_.one_in(2) ? std::optional(random_.pick({0, 100, random_.below(100)})) : std::nullopt;
   };
   std::ranges::generate(slack_percent_, draw_shared_percent);
+  retransmission_percent_ = draw_shared_percent();
   keepalive_phase_percent_ = draw_shared_percent();
   for (SimulatedNode& node : nodes_) redraw_hidden_state(node);
   schedule_retransmissions();

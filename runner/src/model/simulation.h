@@ -96,6 +96,8 @@ class Simulation {
   void retransmit(SimulatedNode& node, int peer);
   void set_retransmit_timer(SimulatedNode& node, int peer);
   void deliver(int from, int to, const Segment& segment);
+  void end_silence(int one, int other, Duration began);
+  Duration retransmission_delay(const PeerState& peer, const BlockedSocket& socket);
   void schedule_retransmissions();
 
   // simulation_quorum.cc
@@ -118,7 +120,7 @@ class Simulation {
   Duration step_began_ = 0s, lag_ = 0s;
   bool has_quorum_fixes_ = false, has_membership_series_ = false, has_log_messages_ = false;
   PerNode<std::optional<int64_t>> slack_percent_ = {};
-  std::optional<int64_t> keepalive_phase_percent_;
+  std::optional<int64_t> keepalive_phase_percent_, retransmission_percent_;
   std::vector<Observation> observations_;
 };
 

@@ -33,6 +33,7 @@ void Simulation::apply_to_running_node(SimulatedNode& node, const Change& change
       // The clock of a paused guest stops too.
       if (const std::optional<Duration> since = std::exchange(node.paused_since, {})) {
         node.timers.move_all([&](Duration at) { return at + now_ - *since; });
+        for (int peer = 1; peer <= shape_.nodes; ++peer) end_silence(node.number, peer, *since);
         for (int region = 0; region < shape_.regions; ++region) {
           node.regions[region].heartbeat_began += now_ - *since;
           align_heartbeat(node, region);

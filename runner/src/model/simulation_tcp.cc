@@ -12,6 +12,8 @@ namespace {
 constexpr Duration kMaxRetransmissionTimeout = 120s;  // TCP_RTO_MAX
 /// The first timeout of a SYN, or the interval of ARP requests, with a margin.
 constexpr Duration kFirstRetryDelay = 1500ms;
+/// With keepalives as its only samples, TCP needs this long to forget a long round trip.
+constexpr Duration kRoundTripMemory = 60s;
 
 }  // namespace
 
@@ -69,7 +71,7 @@ bool Simulation::transmit(SimulatedNode& node, int peer, BlockedSocket& socket) 
   // A lost acknowledgement or ARP reply delays a segment too.
   if ((has_link_fault(self, peer, Verb::drop) || has_link_fault(peer, self, Verb::drop)) &&
       (random_.one_in(10) || loses_narrow_race())) {
-    socket.retry_at = now_ + up_to(now_ - socket.since + kFirstRetryDelay);
+    socket.retry_at = now_ + retransmission_delay(node.peers[peer], socket);
     return false;
   }
   if (has_link_fault(peer, self, Verb::cut)) {
@@ -83,6 +85,7 @@ bool Simulation::transmit(SimulatedNode& node, int peer, BlockedSocket& socket) 
     return false;
   }
   for (const Segment& segment : socket.unsent) deliver(self, peer, segment);
+  if (is_retry) end_silence(self, peer, socket.since);
   const bool is_opening = !socket.unsent.empty() && socket.unsent[0].type <= Segment::Type::ack;
   const bool is_closed_at_peer = is_retry && !is_opening && nodes_[peer].peers[self].socket != socket.socket;
   if (!nodes_[peer].paused_since &&
@@ -115,6 +118,21 @@ void Simulation::deliver(int from, int to, const Segment& segment) {
                       receiver.paused_since.value_or(now_) + delay + 1ms + up_to(lag_ / 2));
 }
 
+void Simulation::end_silence(int one, int other, Duration began) {
+  for (PeerState* end : {&nodes_[one].peers[other], &nodes_[other].peers[one]}) {
+    if (now_ - std::exchange(end->silence_ended, now_) > kRoundTripMemory) end->silence = 0s;
+    end->silence = std::max(end->silence, now_ - began);
+  }
+}
+
+Duration Simulation::retransmission_delay(const PeerState& peer, const BlockedSocket& socket) {
+  Duration timeout = now_ - socket.since;
+  if (socket.since - peer.silence_ended < kRoundTripMemory && loses_narrow_race())
+    timeout += 2 * peer.silence;
+  return part_of(std::min(timeout, kMaxRetransmissionTimeout) * 9 / 8 + kFirstRetryDelay,
+                 retransmission_percent_);
+}
+
 void Simulation::schedule_retransmissions() {
   for (SimulatedNode& node : nodes_)
     for (int peer = 1; peer <= shape_.nodes; ++peer) {
@@ -123,8 +141,7 @@ void Simulation::schedule_retransmissions() {
         continue;
       for (BlockedSocket& socket : node.peers[peer].blocked)
         if (socket.retry_at == kNever)
-          socket.retry_at = now_ + up_to(std::min(now_ - socket.since, kMaxRetransmissionTimeout) * 9 / 8 +
-                                         kFirstRetryDelay);
+          socket.retry_at = now_ + retransmission_delay(node.peers[peer], socket);
       set_retransmit_timer(node, peer);
     }
 }

@@ -23,6 +23,7 @@ namespace {
 /// A step goes on for this long after the last decision that the model predicts. A node that has just started
 /// its heartbeat arms its write timeout within that time.
 constexpr Duration kQuietTime = 3s;
+constexpr Duration kMaxTcpRecovery = 140s;
 constexpr size_t kMaxListedDisagreements = 6;
 
 void require_cluster_for_sequences(const Lab& lab) {
@@ -77,6 +78,10 @@ class SequenceRun {
     const model::Outcomes predicted = model_.predict(changes);
     sleep_interruptibly_until(lab_.hub(), "the nodes to decide",
                               std::max(Clock::now(), began + predicted.settled_at()) + quiet_time);
+    // TCP can take longer than predicted. If it never recovers, the model names the connection.
+    for (const Deadline limit = Deadline::in(kMaxTcpRecovery);
+         observer_.has_unsettled_connection() && !limit.passed();)
+      sleep_interruptibly_until(lab_.hub(), "an idle connection to recover", Clock::now() + kQuietTime);
     // No further step would judge a later fence.
     if (is_last) lab_.oracle().delegate_self_fences(false);
     model::StepRecord record = observer_.finish_step();

@@ -112,6 +112,24 @@ std::vector<Observation> StepObserver::read_final_state(Node& node) try {
   return {};
 }
 
+bool StepObserver::has_unsettled_connection() {
+  std::set<std::pair<int, int>> idle;
+  for (const Event& event : lab_.events().since(next_event_, [](const Event& one) {
+         return one.is(event_type::kO2netConnectionChanged) || one.is(event_type::kNodeDied);
+       })) {
+    const std::string what = event.fields.value("event", "");
+    if (what == "idle") idle.emplace(event.node, trace_number(event, "node"));
+    if (what == "recovered" || what == "down") idle.erase({event.node, trace_number(event, "node")});
+    if (event.is(event_type::kNodeDied))
+      std::erase_if(idle, [&](const auto& ends) { return ends.first == event.node; });
+  }
+  // Only disk heartbeat closes the connection to a dead node.
+  return std::ranges::any_of(idle, [&](const auto& ends) {
+    return lab_.node(ends.first).running() &&
+           (membership_ != model::Membership::symlinks || lab_.node(ends.second).running());
+  });
+}
+
 model::StepRecord StepObserver::finish_step() {
   std::vector<std::vector<Observation>> final_states(model::kMaxNodes + 1);
   std::vector<Event> events;

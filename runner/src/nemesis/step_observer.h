@@ -13,6 +13,8 @@ class StepObserver {
 
   /// The current step began when the previous one ended, so that no event is left unjudged.
   TimePoint step_began() const { return step_began_; }
+  /// Returns whether a connection has become idle in this step, and must still recover or be closed.
+  bool has_unsettled_connection();
   /// Ends the current step, and returns its record without the changes.
   model::StepRecord finish_step();
 
