@@ -24,9 +24,14 @@ LAB_CASE(
         "in user mode, removing the own link of a node with a mounted volume resets that node, and the other keeps working")) {
   const auto writer = lab.append(lab.node(2), "/mnt/log2");
   writer->wait_for(10, 60s);
+  // The trace of a node dies with it, but its console does not.
+  lab.node(2).sh("echo allow > /sys/fs/o2cb/logmask/HEARTBEAT");
+  const size_t before = lab.events().position();
   auto fence = lab.expect_fence(lab.node(2), Cause::own_link, within(10s));
   remove_own_membership_link(lab, 2);
   fence.wait();
+  EXPECT_EQ(lab.events().since(before, line_of(2, "Queue node DOWN event")).size(), 0u)
+      << "a node that fences itself must not first report itself down";
   recover_in_user_mode(lab, 2);
   lab.check_appended(lab.node(1), *writer);
 }

@@ -185,6 +185,8 @@ LAB_CASE(
   EXPECT_EQ(pinned_flags(), "1|1|1|");
   const DiskRegion unstarted(node, 'F');
   EXPECT_EQ(node.read_debugfs("o2hb/*/num"), "0|2|3|1|");
+  EXPECT_EQ(node.sh(fmt::format("timeout 3 {} || echo $?", unstarted.start_command())), "124");
+  EXPECT_EQ(live_and_quorum_regions(), "0 2 3|0 2 3|") << "after an interrupted start";
   node.sh("rmdir /dlm/domain heartbeat/*/");
   EXPECT_EQ(live_and_quorum_regions(), "||");
   node.take_log().expect({{"Heartbeat started", 3}, {"is now a quorum device", 3}, {"Heartbeat stopped", 6}});

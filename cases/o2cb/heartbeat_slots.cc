@@ -150,10 +150,13 @@ LAB_CASE(
   EXPECT_EQ(request.substr(0, 12), "fa5500010001") << "a request of one byte with type O2HB_NEGO_TIMEOUT_MSG";
   EXPECT_EQ(request.substr(2 * kHeaderBytes), fmt::format("{:02x}", kSelf));
   sockets.send(master, message(Magic::status));
+  // The same request comes back, with a node number that is just out of range.
+  sockets.send(master, request.substr(0, 2 * kHeaderBytes) + "ff");
   overwrite_until_logged("Heartbeat write timeout to device");
   fence.wait();
   for (const char* text :
-       {"stopping heartbeat on all active regions", "Kernel panic - not syncing: *** ocfs2 is very sorry"})
+       {"got nego timeout message from bad node", "stopping heartbeat on all active regions",
+        "Kernel panic - not syncing: *** ocfs2 is very sorry"})
     lab.wait_event(text, before, 5s, line_of(1, text));
   EXPECT_TRUE(lab.events().since(before, line_of(1, "send NEGO_TIMEOUT msg")).empty())
       << "the request failed";
