@@ -129,8 +129,11 @@ void add_failures(SummaryPrinter& out, const RunResult& run, const fs::path& run
     if (c.failure == FailureClass::kernel && !c.kernel_reports.empty() && !std::exchange(report_shown, true))
       add_kernel_report(out, c.kernel_reports.front());
     out.line("", "see " + first_path_to_inspect(c, run_dir));
-    for (const Artefact& file : c.artefacts)
+    for (const Artefact& file : c.artefacts) {
+      if (file.path.ends_with("/sequence.sh"))
+        out.line("", "shortest script " + (run_dir / file.path).native());
       if (file.path.ends_with("/bundle.tar.zst")) out.line("", "bundle " + (run_dir / file.path).native());
+    }
   }
   if (tests > kMaxTests) out.line("", fmt::format("{} more tests have failed", tests - kMaxTests));
   for (const auto& [name, times] : times_shown)
