@@ -28,7 +28,8 @@ inline void mount_used_disk(Lab& lab, const UsedDisk& disk) {
       fmt::format(
           "uuid=$(tunefs.ocfs2 -Q %U {1}) && xfs_io -d -c 'pwrite -q -S 0x6f -b 4m 0 {0}' {1} && {2} {3}",
           kBytes, o2cb_script::device(0), o2cb_script::mkfs(topology, 0), kBytes / disk.block),
-      120s);
+      // Lab time passes quickly while the node waits for a busy host to store these writes.
+      600s);
   if (lab.has_o2cb()) lab.o2cb().start_heartbeat_everywhere(lab.nodes());
   for (Node* node : lab.nodes()) node->sh(o2cb_script::mount(0) + " -o " + disk.mount_options, 120s);
 }
