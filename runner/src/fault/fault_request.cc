@@ -189,7 +189,7 @@ DiskFault disk_fault_of(const FaultRequest& request) {
   if (action_info(out.rule.action).values == DiskAction::Values::rate)
     out.rule.bytes_per_second = *request.rate;
   if (request.reads && !request.writes) out = out.reads();
-  if (request.writes && !request.reads) out = out.writes();
+  if ((request.writes && !request.reads) || out.rule.action == DiskRule::Action::drop) out = out.writes();
   if (request.heartbeat) out = out.to_heartbeat();
   if (request.data) out = out.but_heartbeat();
   return out.of_volume(request.volume).on_path(request.path);

@@ -60,7 +60,7 @@ Finding finding_of(const std::vector<model::Disagreement>& disagreements, TimePo
       .text = "model of o2cb: " + first.text, .kind = FindingKind::check, .at = step_began + first.at};
   if (first.subject.node != 0) finding.nodes = {first.subject.node};
   for (size_t i = 1; i < std::min(disagreements.size(), kMaxListedDisagreements); ++i)
-    finding.text += "\n" + disagreements[i].text;
+    finding.text += "\nalso " + disagreements[i].text;
   return finding;
 }
 
