@@ -75,6 +75,8 @@ inline constexpr EventType kCaseBodyStarted{event_source::kCase, "body"};
 inline constexpr EventType kCaseStep{event_source::kCase, "step"};
 /// The case has measured the time between two events and compared it with the allowed minimum and maximum.
 inline constexpr EventType kIntervalMeasured{event_source::kCase, "interval"};
+/// An operation of a workload has completed after a wait of "ms".
+inline constexpr EventType kOperationUnblocked{event_source::kCase, "unblocked"};
 /// The operation log of a workload has been checked.
 inline constexpr EventType kOperationLogChecked{event_source::kCase, "history"};
 /// Records the fault schedule of the case.

@@ -45,7 +45,9 @@ RunResult regenerate_reports(const fs::path& dir) {
   // bounds are expected there.
   if (not_comparable_reason(dir).empty())
     for (CaseResult& c : run.cases) recheck_timing_bounds(c);
-  const std::vector<CaseEvents> parts = split_events_by_case(run, read_events(dir));
+  EventIndex events = read_events(dir);
+  add_missing_incidents(run, events);
+  const std::vector<CaseEvents> parts = split_events_by_case(run, std::move(events));
   ReportExtras extras;
   extras.extra_section_html = extract_patch_series_section(read_file_or_empty(dir / "index.html"));
   std::error_code error;
@@ -54,7 +56,7 @@ RunResult regenerate_reports(const fs::path& dir) {
         ErrorKind::input,
         "{}: cannot regenerate the HTML report: an older `o2lab series` wrote it, and its table of results per patch would be lost",
         dir.native());
-  extras.earlier_results = store_in_history(run, dir, parts);
+  extras.earlier_results = store_in_history(run, dir);
   write_run_reports(run, parts, dir, extras);
   return run;
 }

@@ -92,6 +92,7 @@ class Node {
   Node& operator=(const Node&) = delete;
 
   int number() const { return plan_.number; }
+  EventLog& events() const { return *services_.events; }
   std::string name() const { return fmt::format("node{}", plan_.number); }
   /// Returns the libvirt domain name of the node's current boot, o2lab-RUN-nodeN. From the second boot on,
   /// the number of the boot is appended.

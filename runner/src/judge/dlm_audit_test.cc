@@ -118,15 +118,5 @@ TEST(FenceBeforeLocks, ReportsARecoveryWhoseRemovalIsNotLogged) {
               IsEmpty());
 }
 
-TEST(DeathOnDlm, DeathIsDetectedAtRemovalAndRecoveredWithTheLockspace) {
-  Timeline timeline;
-  timeline.ends(3).fenced(3).logs(1, "remove member 3").logs(1, "dlm_recover 5 generation 4 done: 264 ms");
-  const std::vector<FailoverTiming> deaths =
-      measure_failover_timings(timeline.events(), TimePoint(), TimePoint(1h));
-  ASSERT_EQ(deaths.size(), 1U);
-  EXPECT_EQ(deaths[0].time_to_detection, 10s);
-  EXPECT_EQ(deaths[0].time_to_recovery, 15s);
-}
-
 }  // namespace dlm_audit_test
 }  // namespace o2lab

@@ -38,13 +38,6 @@ NodeBootPeriod find_node_boot_period(const std::vector<Event>& timeline, int nod
   return out;
 }
 
-bool confirms_fence(const Event& event) {
-  if (event.is(event_type::kSbdMessageEffective)) return event.fields.value("kills", false);
-  if (!event.is(event_type::kPowerRequestCompleted) || event.fields.value("action", "") == "on") return false;
-  const std::string answer = event.fields.value("answer", "");
-  return answer == "ok" || answer.starts_with("off: ");
-}
-
 /// Returns when the death of this boot of `node` was first confirmed. A confirmation by the power switch
 /// applies to a boot that had ended by then, even if the switch has powered the node on again since.
 std::optional<TimePoint> fence_confirmed_at(const std::vector<Event>& timeline, int node,

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/clock.h"
+#include "incident/incident.h"
 #include "judge/audit_result.h"
 
 namespace o2lab {
@@ -186,6 +187,7 @@ struct CaseResult {
   std::vector<Finding> warnings = {};  ///< likely mistakes in the case; they do not change the verdict
   /// How known bugs have affected the case, by the ID of the bug. The values are in judge/bug_effects.h.
   std::map<std::string, std::string> known_bugs = {};
+  std::vector<Incident> incidents = {};  ///< one for each death; times count from `started`
   bool operator==(const CaseResult&) const = default;
 
   /// Stores a metric in results.json, verdict.json and junit.xml. A row in report/columns.cc adds it to the

@@ -176,6 +176,7 @@ void to_json(json& out, const CaseResult& c) {
          {"console_tail", c.console_tail}};
   if (!c.retried_findings.empty()) out["retried_findings"] = c.retried_findings;
   if (!c.retried_reports.empty()) out["retried_reports"] = c.retried_reports;
+  if (!c.incidents.empty()) out["incidents"] = c.incidents;
   if (!c.facts.empty()) out["facts"] = c.facts;
   if (!c.warnings.empty()) out["warnings"] = c.warnings;
   if (!c.known_bugs.empty()) out["known_bugs"] = c.known_bugs;
@@ -218,6 +219,7 @@ void from_json(const json& in, CaseResult& c) {
   c.intervals = in.at("intervals").get<std::vector<Interval>>();
   c.kernel_reports = in.at("kernel_reports").get<std::vector<CaseKernelReport>>();
   c.audits = in.value("audits", std::vector<AuditResult>{});
+  c.incidents = in.value("incidents", std::vector<Incident>{});
   c.facts = in.value("facts", std::map<std::string, double>{});
   c.warnings = in.value("warnings", std::vector<Finding>{});
   c.known_bugs = in.value("known_bugs", std::map<std::string, std::string>{});

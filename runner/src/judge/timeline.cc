@@ -7,10 +7,10 @@
 #include <cmath>
 #include <map>
 
-#include "base/strings.h"
 #include "base/valid_text.h"
 #include "console/guest_clock.h"
-#include "judge/dlm_audit.h"
+#include "incident/incident.h"
+#include "incident/recovery_message.h"
 #include "stack/dlm_line.h"
 
 namespace o2lab {
@@ -150,64 +150,29 @@ void track_membership_and_connections(TimeSpanBuilder& spans, const Event& e) {
   }
 }
 
-/// The node named in "Begin replay journal (node 3, slot 1) …" or "Begin recovery on domain … for node 3"; 0
-/// if there is none.
-int parse_recovered_node_number(const std::string& text) {
-  const size_t at = text.rfind("node ");
-  return at == std::string::npos ? 0 : std::atoi(text.c_str() + at + 5);
-}
-
+/// fs/dlm also logs a recovery when nodes join, so its recovery begins only with the removal of a member.
 void track_recoveries(TimeSpanBuilder& spans, const Event& e) {
+  using Kind = FailoverEvent::Kind;
   if (!e.is(event_type::kConsoleLine)) return;
-  const std::string text = text_field(e, "text");
-  const auto has = [&](const char* part) { return contains(text, part); };
-  for (const auto& [begin, end, label] :
-       {std::tuple{"Begin replay journal", "End replay journal", "journal replay"},
-        std::tuple{"Begin recovery on domain", "End recovery on domain", "lock domain recovery"},
-        std::tuple{": Replaying journal...", ": Journal replayed in ", "GFS2 journal replay"}}) {
-    if (!has(begin) && !has(end)) continue;
-    const std::string key = fmt::format("node {} {}", e.node, label);
-    if (has(begin))
-      spans.begin(
-          key,
-          {Span::Kind::recovery, e.node, parse_recovered_node_number(text), e.at, {}, true, label, e.source});
-    if (has(end)) spans.end(key, e.at);
-  }
+  const std::optional<FailoverEvent> step = parse_recovery_message(text_field(e, "text"));
+  if (!step || (step->kind == Kind::member_removed && step->peer == e.node)) return;
+  const bool is_replay = step->kind == Kind::replay_began || step->kind == Kind::replay_ended;
+  const std::string label =
+      title_of(is_replay ? FailoverPhase::journal_replay : FailoverPhase::lock_recovery);
+  const std::string key = fmt::format("node {} {} {} {}", e.node, label, step->volume, step->journal);
+  if (step->kind == Kind::replay_ended || step->kind == Kind::lock_recovery_ended)
+    spans.end(key, e.at);
+  else if (is_replay || step->kind == Kind::lock_recovery_began || step->kind == Kind::member_removed)
+    spans.begin(key, {Span::Kind::recovery, e.node, step->peer.value_or(0), e.at, {}, true, label, e.source});
 }
 
-/// Tracks the members and recoveries of fs/dlm. fs/dlm also logs a recovery when nodes join and leave, so a
-/// recovery span begins only with the removal of a member.
-void track_lockspaces(TimeSpanBuilder& spans, const Event& e) {
+void track_lockspace_members(TimeSpanBuilder& spans, const Event& e) {
   const std::optional<DlmLine> line = parse_dlm_line(e);
   if (!line || line->member == e.node) return;
   const std::string member = fmt::format("node {} member {} of {}", e.node, line->member, line->lockspace);
-  const std::string recovery = fmt::format("node {} recovers {}", e.node, line->lockspace);
   if (line->kind == DlmLine::Kind::added)
     spans.begin(member, {Span::Kind::member, e.node, line->member, e.at, {}, true, {}, e.source});
-  if (line->kind == DlmLine::Kind::removed) {
-    spans.end(member, e.at);
-    spans.begin(recovery,
-                {Span::Kind::recovery, e.node, line->member, e.at, {}, true, "lockspace recovery", e.source});
-  }
-  if (line->kind == DlmLine::Kind::recovered) spans.end(recovery, e.at);
-}
-
-/// Returns the time from the injected fault to the node death that the case expected from it. Returns nullopt
-/// if the death was not expected, or was not caused by fencing.
-std::optional<Duration> time_from_fault_to_death(const std::vector<Event>& events, const Event& death) {
-  constexpr const char* fences[] = {"quorum",      "disk_timeout", "own_link",
-                                    "poison_pill", "watchdog",     "host_power"};
-  const std::string cause = text_field(death, "cause");
-  if (std::find(std::begin(fences), std::end(fences), cause) == std::end(fences)) return {};
-  const Event* expectation = nullptr;
-  for (const Event& e : events) {
-    if (&e == &death) break;
-    if (e.source != event_source::kJudge || e.node != death.node || text_field(e, "cause") != cause) continue;
-    if (e.is(event_type::kExpectedDeath)) expectation = &e;
-    if (e.is(event_type::kNodeDied)) expectation = nullptr;
-  }
-  if (expectation == nullptr) return {};
-  return death.at - expectation->at;
+  if (line->kind == DlmLine::Kind::removed) spans.end(member, e.at);
 }
 
 }  // namespace
@@ -253,66 +218,16 @@ std::vector<Span> build_time_spans(const std::vector<Event>& events, TimePoint f
     track_clock_steps(spans, e, clock_offsets);
     track_membership_and_connections(spans, e);
     track_recoveries(spans, e);
-    track_lockspaces(spans, e);
+    track_lockspace_members(spans, e);
   }
   return spans.take();
 }
 
-std::vector<FailoverTiming> measure_failover_timings(const std::vector<Event>& events, TimePoint from,
-                                                     TimePoint to) {
-  std::vector<FailoverTiming> out;
-  std::map<int, bool> powered_off;  // by node: powered off by the lab
-  std::map<int, TimePoint> booted;
-  for (const Event& e : events) {
-    if (e.at < from || e.at > to) continue;
-    if (e.is(event_type::kPowerOff)) powered_off[e.node] = true;
-    if (e.is(event_type::kPowerOn)) {
-      powered_off.erase(e.node);
-      booted[e.node] = e.at;
-    }
-    // A death after a power-off event is normally the end of the case. Lab::kill() also causes a power-off
-    // event, but logs a power cut fault before it.
-    if (e.is(event_type::kNodeDied)) {
-      const bool cut = std::any_of(events.begin(), events.end(), [&](const Event& f) {
-        return f.node == e.node && f.is(event_type::kPowerCut) && f.at <= e.at && e.at - f.at < 30s &&
-               (!booted.contains(e.node) || f.at >= booted.at(e.node));
-      });
-      const std::optional<Duration> fence = time_from_fault_to_death(events, e);
-      // A fence by the lab's power switch is also logged as a power-off event.
-      if (powered_off.count(e.node) > 0 && !cut && !fence) continue;
-      const FailoverTiming death{e.node, text_field(e, "cause"), e.at, fence, {}, {}};
-      out.push_back(death);
-    }
-  }
-  if (out.empty()) return out;
-  const std::vector<Span> spans = build_time_spans(events, from, to);
-  const auto ends_with_its_node = [&](const Span& s) {
-    return std::any_of(events.begin(), events.end(), [&](const Event& e) {
-      return e.node == s.node && e.is(event_type::kNodeGone) && e.at == s.to;
-    });
-  };
-  const std::vector<Eviction> evictions = find_lockspace_evictions(events);
-  for (FailoverTiming& death : out) {
-    // Evictions are used as well, because nodes that were restored from a checkpoint never log joining the
-    // lockspace and so have no membership span.
-    for (const Eviction& eviction : evictions)
-      if (eviction.evicted_node == death.node && eviction.member_since <= death.at &&
-          eviction.at >= death.at && eviction.at <= to && !death.time_to_detection)
-        death.time_to_detection = eviction.at - death.at;
-    for (const Span& s : spans) {
-      // Skip survivors without the tracepoints. Also skip those that joined after this death, because their
-      // events concern a later death.
-      if (s.kind == Span::Kind::member && s.peer == death.node && !s.still_in_progress &&
-          s.from <= death.at && s.to >= death.at && !ends_with_its_node(s) &&
-          (!death.time_to_detection || s.to - death.at < *death.time_to_detection))
-        death.time_to_detection = s.to - death.at;
-      if (s.kind == Span::Kind::recovery && !s.still_in_progress && s.node != death.node &&
-          (s.peer == 0 || s.peer == death.node) && s.from >= death.at && s.from - death.at < 60s &&
-          (!death.time_to_recovery || s.to - death.at > *death.time_to_recovery))
-        death.time_to_recovery = s.to - death.at;
-    }
-  }
-  return out;
+bool confirms_fence(const Event& event) {
+  if (event.is(event_type::kSbdMessageEffective)) return event.fields.value("kills", false);
+  if (!event.is(event_type::kPowerRequestCompleted) || event.fields.value("action", "") == "on") return false;
+  const std::string answer = event.fields.value("answer", "");
+  return answer == "ok" || answer.starts_with("off: ");
 }
 
 }  // namespace o2lab

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Derives time spans (node alive, fault in force, recovery) and failover times from the events of a case.
+// Derives time spans (node alive, fault in force, recovery) from the events of a case.
 #pragma once
 
 #include <optional>
@@ -42,22 +42,7 @@ struct Span {
 /// a fault closes the span with the same node and fields, or else the span of that kind that began last.
 std::vector<Span> build_time_spans(const std::vector<Event>& events, TimePoint from, TimePoint to);
 
-/// How long the cluster took to handle the death of a node, measured from the death.
-struct FailoverTiming {
-  int node = 0;
-  std::string cause;  ///< the cause of death, spelled as by name_of(Cause)
-  TimePoint at;
-  /// For a death by fencing: time from the fault that caused it to the death.
-  std::optional<Duration> time_from_fault;
-  std::optional<Duration>
-      time_to_detection;  ///< time from the death until the first survivor declared the node down
-  /// Time from the death to the end of the last journal replay or DLM domain recovery that began within 60 s.
-  std::optional<Duration> time_to_recovery;
-};
-
-/// Returns the detection and recovery times of each node death between `from` and `to`. The power-off at the
-/// end of the case does not count as a death.
-std::vector<FailoverTiming> measure_failover_timings(const std::vector<Event>& events, TimePoint from,
-                                                     TimePoint to);
+/// Returns whether the event tells a node that its fence of `event.node` has succeeded.
+bool confirms_fence(const Event& event);
 
 }  // namespace o2lab

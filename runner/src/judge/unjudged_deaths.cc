@@ -4,25 +4,15 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <iterator>
 #include <set>
 
-#include "judge/timeline.h"
+#include "judge/case_deaths.h"
 
 namespace o2lab {
 
 std::vector<NodeAndTime> deaths_during_case(const std::vector<Event>& timeline) {
-  // Only the host's own events are passed to measure_failover_timings(), because that function is slow on the
-  // console and trace events of a long case.
-  std::vector<Event> host_events;
-  std::ranges::copy_if(timeline, std::back_inserter(host_events), [](const Event& event) {
-    return event.source == event_source::kLab || event.source == event_source::kJudge ||
-           event.source == event_source::kFault;
-  });
   std::vector<NodeAndTime> out;
-  for (const FailoverTiming& death :
-       measure_failover_timings(host_events, TimePoint::min(), TimePoint::max()))
-    out.push_back({death.node, death.at});
+  for (const Event* death : find_death_events(timeline)) out.push_back({death->node, death->at});
   return out;
 }
 

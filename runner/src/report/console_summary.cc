@@ -11,6 +11,7 @@
 #include "base/strings.h"
 #include "judge/failure_signature.h"
 #include "judge/setup_failure.h"
+#include "report/incident_groups.h"
 #include "report/known_bug_text.h"
 #include "report/legs.h"
 #include "report/outcome.h"
@@ -169,6 +170,8 @@ std::string console_summary(const RunResult& run, const fs::path& run_dir, bool 
   out.out += "\n";
   const std::vector<std::string> answer = kernel_comparison_summary_lines(run);
   for (const std::string& line : answer) out.line(&line == &answer.front() ? "answer" : "", line);
+  const std::vector<std::string> phases = incident_summary_lines(run);
+  for (const std::string& line : phases) out.line(&line == &phases.front() ? "failover" : "", line);
   add_costs(out, run);
   add_slowest_cases(out, run.cases);
   for (const std::string& line : skip_lines(run.cases)) out.line("skipped", line);

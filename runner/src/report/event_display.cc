@@ -88,6 +88,7 @@ constexpr EventDisplayRule kRules[] = {
     {event_type::kNodeGone, "", TimelineSymbol::hidden, ""},  // the judge's event "death" gives the cause
     {event_type::kNodeDied, "cause=host_power", TimelineSymbol::info, "is off"},
     {event_type::kNodeDied, "", TimelineSymbol::bad, "dies: {cause}"},
+    {event_type::kOperationUnblocked, "", TimelineSymbol::hidden, ""},
     {event_type::kExpectedDeath, "", TimelineSymbol::hidden, ""},
     {event_type::kAudit, "findings=[]", TimelineSymbol::hidden, "audit {name}: {looked_at}"},
     {event_type::kAudit, "", TimelineSymbol::bad, "audit {name}: {findings}"},

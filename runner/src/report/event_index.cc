@@ -76,7 +76,7 @@ void EventIndex::add_line(std::string_view line, bool complete, uint64_t offset,
   if (head->source == event_source::kTrace)
     type = head->kind == event_type::kGuestClock.kind ? Type::guest_clock : Type::trace;
   else if (head->source == event_source::kLab || head->source == event_source::kJudge ||
-           head->source == event_source::kFault)
+           head->source == event_source::kFault || head->source == event_source::kPower)
     type = head->source == event_source::kLab && head->kind == event_type::kPowerOn.kind ? Type::power_on
                                                                                          : Type::lifecycle;
   const Entry entry{head->ns + sources_.back().time_offset.count(),

@@ -34,8 +34,8 @@ class EventIndex {
   /// Returns the events of one lab between two times (inclusive). Guest timestamps are converted to the
   /// host's clock.
   std::vector<Event> read(int lab, TimePoint from, TimePoint to) const;
-  /// Returns the events of one lab between two times (inclusive) whose source is "lab", "judge" or "fault".
-  /// These few events are enough to detect node deaths.
+  /// Returns the events of one lab between two times (inclusive) whose source is "lab", "judge", "power" or
+  /// "fault". These few events are enough to detect node deaths.
   std::vector<Event> read_lifecycle_events(int lab, TimePoint from, TimePoint to) const;
 
   /// Replaces `file` with all events, oldest first. `wall_offset` is the wall clock minus the monotonic clock

@@ -30,8 +30,8 @@ struct EarlierResults {
   /// The earlier verdicts of each case as a string with one letter per result, oldest first: 'p' (pass), 'f'
   /// (fail), 'e' (error) or 's' (skip).
   std::map<CaseKey, std::string> verdict_letters_by_case;
-  std::vector<ReactionTime>
-      cluster_reaction_times;  ///< reaction times that the new run's cases measured in earlier runs
+  /// The earlier durations of failover phases, by case and phase_interval_name().
+  std::multimap<std::pair<CaseKey, std::string>, double> phase_seconds;
 };
 
 /// The result of `o2lab try`, from the run's try.json.

@@ -8,12 +8,14 @@
 
 #include "base/error.h"
 #include "base/paths.h"
+#include "base/strings.h"
 #include "judge/cost_metrics.h"
 #include "report/merge.h"
 #include "report/outcome.h"
 #include "report/run_events.h"
 #include "report/summary_line.h"
 #include "report/text.h"
+#include "stats/phase_comparison.h"
 
 namespace o2lab {
 
@@ -91,6 +93,25 @@ bool needs_costs_table(const CaseResult& result) {
                              [](const auto& fact) { return belongs_in_costs_table(fact.first); });
 }
 
+/// Earlier releases read this table when they share the database. Its times count from the death.
+std::vector<std::pair<std::string, Duration>> rows_of_times_table(const CaseResult& result) {
+  std::vector<std::pair<std::string, Duration>> out;
+  for (const Incident& one : result.incidents) {
+    const auto end = [&](FailoverPhase phase) { return one.phase(phase).end; };
+    if (one.fault_at &&
+        (one.fenced_itself || (end(FailoverPhase::fence) && end(FailoverPhase::detection) < one.died_at)))
+      out.emplace_back("fenced", one.died_at - *one.fault_at);
+    if (const auto at = end(FailoverPhase::detection); at >= one.died_at)
+      out.emplace_back("detect", *at - one.died_at);
+    if (const auto at = std::max(end(FailoverPhase::lock_recovery), end(FailoverPhase::journal_replay));
+        at >= one.died_at)
+      out.emplace_back("recover", *at - one.died_at);
+  }
+  for (const Interval& one : result.intervals)
+    if (one.measured && contains(one.name, "stall")) out.emplace_back("resume", *one.measured);
+  return out;
+}
+
 }  // namespace
 
 fs::path RunHistory::default_file() {
@@ -109,7 +130,7 @@ RunHistory::RunHistory(const fs::path& file) : db_(ensure_parent_dir(file)) {
 }
 
 bool RunHistory::add(const RunResult& run, const fs::path& run_dir,
-                     const std::vector<CaseEvents>& case_events, const std::vector<std::string>& replaces) {
+                     const std::vector<std::string>& replaces) {
   Transaction transaction(db_);
   for (const std::string& id : replaces) db_.prepare("DELETE FROM runs WHERE id = ?").bind(id).run();
   const VerdictCounts n = count_results(run.cases);
@@ -149,8 +170,7 @@ bool RunHistory::add(const RunResult& run, const fs::path& run_dir,
   Statement add_report = db_.prepare("INSERT INTO reports VALUES(?,?,?,?,?)");
   Statement add_interval = db_.prepare("INSERT INTO intervals VALUES(?,?,?,?,?,?)");
   Statement add_time = db_.prepare("INSERT INTO times VALUES(?,?,?)");
-  for (size_t i = 0; i < run.cases.size(); ++i) {
-    const CaseResult& c = run.cases[i];
+  for (const CaseResult& c : run.cases) {
     add_case.bind(run.id)
         .bind(c.full_name())
         .bind(c.folder())
@@ -179,7 +199,9 @@ bool RunHistory::add(const RunResult& run, const fs::path& run_dir,
           .bind(fmt::format("{}", fmt::join(fingerprint.frames, "\n")))
           .run();
     }
-    for (const Interval& one : c.intervals)
+    std::vector<Interval> intervals = c.intervals;
+    std::ranges::move(phase_intervals_of(c), std::back_inserter(intervals));
+    for (const Interval& one : intervals)
       add_interval.bind(id)
           .bind(one.name)
           .bind(one.measured)
@@ -190,9 +212,8 @@ bool RunHistory::add(const RunResult& run, const fs::path& run_dir,
     for (const auto& [key, value] : c.facts)
       if (belongs_in_costs_table(key))
         db_.prepare("INSERT INTO costs VALUES(?,?,?)").bind(id).bind(key).bind(value).run();
-    if (i < case_events.size())
-      for (const ReactionTime& one : case_events[i].cluster_reaction_times)
-        add_time.bind(id).bind(one.kind).bind(one.seconds).run();
+    for (const auto& [what, took] : rows_of_times_table(c))
+      add_time.bind(id).bind(what).bind(to_seconds(took)).run();
   }
   transaction.commit();
   return true;
@@ -280,10 +301,9 @@ bool import_run(RunHistory& history, const fs::path& run_dir) {
   return import_run(history, read_run(run_dir), run_dir);
 }
 
-bool import_run(RunHistory& history, const RunResult& run, const fs::path& run_dir) {
-  const std::vector<CaseEvents> case_events = split_events_by_case(run, read_events(run_dir));
-  if (!parts_of_merged_run(run).empty())
-    return store_merged_run_in_history(history, run, run_dir, case_events);
+bool import_run(RunHistory& history, RunResult run, const fs::path& run_dir) {
+  add_missing_incidents(run, read_events(run_dir));
+  if (!parts_of_merged_run(run).empty()) return store_merged_run_in_history(history, run, run_dir);
   // Replace the stored copy of this run if it is outdated. The run may have been resumed since it was stored,
   // or an older o2lab version may have stored it as finished although it was not.
   std::vector<std::string> outdated;
@@ -292,7 +312,7 @@ bool import_run(RunHistory& history, const RunResult& run, const fs::path& run_d
         (stored.finished != run.unfinished.empty() || stored.skipped > count_results(run.cases).skipped ||
          (!stored.finished && stored.ended_ns - stored.started_ns < run.duration.count())))
       outdated.push_back(run.id);
-  return history.add(run, run_dir, case_events, outdated);
+  return history.add(run, run_dir, outdated);
 }
 
 }  // namespace o2lab

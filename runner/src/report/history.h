@@ -25,12 +25,11 @@ class RunHistory {
   /// Opens or creates the database. Throws ErrorKind::input if a newer version of o2lab wrote it.
   explicit RunHistory(const fs::path& file = default_file());
 
-  /// Stores a run with the reaction times of its cases. `case_events` comes from split_events_by_case().
+  /// Stores a run with the findings and the measured times of its cases.
   /// First deletes the runs whose IDs are in `replaces`, in the same transaction, so that no case counts
   /// twice. For a resumed run, `replaces` includes the run's own ID. Returns false and changes nothing if the
   /// run is already stored.
-  bool add(const RunResult& run, const fs::path& run_dir, const std::vector<CaseEvents>& case_events,
-           const std::vector<std::string>& replaces = {});
+  bool add(const RunResult& run, const fs::path& run_dir, const std::vector<std::string>& replaces = {});
 
   /// Copies from the database file `other` the runs whose directories are under `folder`. Does nothing if
   /// this database already has runs.
@@ -76,6 +75,6 @@ class RunHistory {
 bool import_run(RunHistory& history, const fs::path& run_dir);
 /// Stores in the history a run that the caller has already read from `run_dir`. A merged run is stored as one
 /// run per kernel and topology (leg), with the ID "RUN_ID-LEG".
-bool import_run(RunHistory& history, const RunResult& run, const fs::path& run_dir);
+bool import_run(RunHistory& history, RunResult run, const fs::path& run_dir);
 
 }  // namespace o2lab

@@ -3,11 +3,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 #include "base/strings.h"
 #include "report/history.h"
 #include "report/legs.h"
 #include "report/text.h"
+#include "stats/phase_comparison.h"
 
 namespace o2lab {
 namespace {
@@ -22,7 +24,7 @@ struct EarlierRun {
   int64_t started_ns = 0;
   EarlierResults::Run counts;
   std::map<CaseKey, std::string> verdicts;
-  std::vector<ReactionTime> times;
+  decltype(EarlierResults::phase_seconds) phase_seconds;
 
   void add(const CaseKey& key, const std::string& verdict, bool expected) {
     verdicts[key] += verdict.substr(0, 1);
@@ -40,7 +42,7 @@ struct EarlierRun {
       all.insert(0, letters);
       if (all.size() > kMaxVerdicts) all.erase(0, all.size() - kMaxVerdicts);
     }
-    out.cluster_reaction_times.insert(out.cluster_reaction_times.end(), times.begin(), times.end());
+    out.phase_seconds.insert(phase_seconds.begin(), phase_seconds.end());
     if (!verdicts.empty() && 2 * verdicts.size() >= wanted) out.runs.push_back(counts);
   }
 };
@@ -49,15 +51,13 @@ struct EarlierRun {
 
 EarlierResults RunHistory::earlier_results(const RunResult& run, int max_runs) {
   const std::vector<CaseKey> keys = case_keys_of(run);
-  std::map<CaseKey, std::string> timeouts_by_case;
-  for (size_t i = 0; i < keys.size(); ++i)
-    timeouts_by_case.emplace(keys[i], cluster_timeouts_text(run.cases[i], keys[i].topology));
+  const std::set<CaseKey> wanted(keys.begin(), keys.end());
   EarlierResults out;
   Statement runs = db_.prepare(R"sql(SELECT id, dir, started_ns, started, topology FROM runs
       WHERE started_ns < ? AND id != ? ORDER BY started_ns DESC, dir, id)sql");
   Statement cases =
       db_.prepare("SELECT id, name, flavour, verdict, expected FROM cases WHERE run = ? ORDER BY id");
-  Statement times = db_.prepare("SELECT what, seconds FROM times WHERE case_id = ?");
+  Statement times = db_.prepare("SELECT name, measured_ns / 1e9 FROM intervals WHERE case_id = ?");
   EarlierRun one;
   const auto has_enough_runs = [&] { return out.runs.size() >= static_cast<size_t>(max_runs); };
   runs.bind(to_ns(run.started) + run.wall_offset).bind(run.id);
@@ -65,7 +65,7 @@ EarlierResults RunHistory::earlier_results(const RunResult& run, int max_runs) {
     // A merged run is stored as one row per kernel and topology. These rows are consecutive and have the same
     // directory and start time, and they are combined into one run here.
     if (one.dir != runs.text(1) || one.started_ns != runs.integer(2)) {
-      one.add_to(out, timeouts_by_case.size());
+      one.add_to(out, wanted.size());
       one = {runs.text(1), runs.integer(2), {runs.text(0), runs.text(3)}, {}, {}};
     } else if (one.counts.id != runs.text(0)) {
       one.counts.id = fs::path(one.dir).filename().native();
@@ -73,16 +73,17 @@ EarlierResults RunHistory::earlier_results(const RunResult& run, int max_runs) {
     cases.bind(runs.text(0));
     while (cases.step()) {
       const CaseKey key{cases.text(1), cases.text(2), runs.text(4)};
-      const auto known = timeouts_by_case.find(key);
-      if (known == timeouts_by_case.end()) continue;
+      if (!wanted.contains(key)) continue;
       one.add(key, cases.text(3), !cases.text(4).empty());
       times.bind(cases.integer(0));
-      while (times.step()) one.times.push_back({times.text(0), key.name, times.real(1), known->second});
+      while (times.step())
+        if (is_phase_interval_name(times.text(0)))
+          one.phase_seconds.insert({{key, times.text(0)}, times.real(1)});
       times.run();
     }
     cases.run();
   }
-  if (!has_enough_runs()) one.add_to(out, timeouts_by_case.size());
+  if (!has_enough_runs()) one.add_to(out, wanted.size());
   std::reverse(out.runs.begin(), out.runs.end());
   return out;
 }

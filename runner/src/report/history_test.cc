@@ -29,9 +29,7 @@ class HistoryTest : public testing::Test {
     out.started += number * 24h;
     return out;
   }
-  bool add(RunHistory& history, const RunResult& run) {
-    return history.add(run, dir_ / run.id, split_events_by_case(run, example_events()));
-  }
+  bool add(RunHistory& history, const RunResult& run) { return history.add(run, dir_ / run.id); }
   fs::path dir_ = make_runtime_dir();
   fs::path file_ = dir_ / "sub" / "history.db";
 };

@@ -8,9 +8,9 @@
 
 #include "base/valid_text.h"
 #include "report/columns.h"
-#include "report/distribution_svg.h"
 #include "report/html_case.h"
 #include "report/html_header.h"
+#include "report/html_incidents.h"
 #include "report/html_pages.h"
 #include "report/legs.h"
 #include "report/repetitions.h"
@@ -266,16 +266,15 @@ std::string index_html(const RunResult& run, const std::vector<CaseEvents>& case
                        const ReportExtras& extras, const OverflowPageWriter& overflow_pages) {
   const CaseLabels labels(run, extras.patch_test);
   const PaginatedCaseSections sections(run, labels, case_events, extras, overflow_pages);
-  std::vector<ReactionTime> times;
-  for (const CaseEvents& part : case_events)
-    times.insert(times.end(), part.cluster_reaction_times.begin(), part.cluster_reaction_times.end());
   std::string out = html_page_begin(escape_html(run_headline(run, extras)), run) +
                     run_header_html(run, labels, extras, sections) + section_begin +
                     extras.extra_section_html + section_end;
   // The summary of `o2lab try` has its own failure rates.
   if (!extras.patch_test) out += repetitions_html(run);
-  out += sections.failures_html() + CaseTable(run, labels, extras.earlier_results, sections).html() +
-         reaction_time_distributions_html(times, extras.earlier_results.cluster_reaction_times) +
+  out += sections.failures_html() +
+         run_incidents_html(run, extras.earlier_results,
+                            [&](const CaseResult& one) { return sections.link_to(one); }) +
+         CaseTable(run, labels, extras.earlier_results, sections).html() +
          earlier_runs_html(run, extras.earlier_results) + run_details_html(run) + sections.other_cases_html();
   out += R"(<p class="soft">Files: <a href="events.jsonl">events.jsonl</a>, )"
          R"(<a href="run.json">run.json</a>, <a href="results.json">results.json</a>, )"

@@ -10,6 +10,7 @@
 #include "judge/finding_id.h"
 #include "report/case_bounds.h"
 #include "report/case_summary.h"
+#include "report/html_incidents.h"
 #include "report/html_timeline.h"
 #include "report/known_bug_text.h"
 #include "report/message_chart.h"
@@ -237,6 +238,7 @@ std::string case_html(const CaseResult& c, const CaseHeading& heading, const std
   const std::string timeline = timeline_html(c, events, origin, extras);
   const std::string summary = case_summary_html(c, events, origin) + messages_html(c);
   out += c.failed() ? failure_html(c, events, origin, extras) + timeline + summary : summary + timeline;
+  out += case_incidents_html(c, origin);
   out += case_message_chart_html(c, origin, extras);
   out += case_kernel_reports_html(c, origin, extras) + intervals_html(c.intervals) + audits_html(c.audits) +
          console_tail_html(c) + artefact_links_html(c);

@@ -31,10 +31,16 @@ button { font: inherit; font-size: 13px; padding: 2px 12px; color: var(--text); 
 .scroll { overflow-x: auto; }
 table { width: 100%; border-collapse: collapse; } th { text-align: left; font-weight: 600; font-size: 13px; color: var(--soft); }
 th, td { padding: 6px 12px 6px 0; border-bottom: 1px solid var(--line); vertical-align: top; } th.num { text-align: right; }
-table.cases td:nth-child(2), :is(.intervals, .spreads) td:first-child, :is(.audits, .events) td:last-child, .parts td { overflow-wrap: anywhere; }
+table.cases td:nth-child(2), .intervals td:first-child, :is(.audits, .events) td:last-child, .parts td { overflow-wrap: anywhere; }
 table.cases td:nth-child(2) { width: 100%; } table.cases td.num { font-size: 13px; }
 table.cases tr.suite td { padding-top: 18px; border-bottom-color: var(--soft); } .remark { font-size: 13px; font-weight: 600; }
-.intervals { width: auto; } :is(.intervals, .spreads) td { vertical-align: middle; } .spreads td.plot { width: 40%; padding: 6px 18px; }
+.intervals { width: auto; } .intervals td { vertical-align: middle; }
+.phases td { padding-block: 3px; line-height: 1.3; white-space: nowrap; vertical-align: middle; } .phases td div { font-size: 12px; color: var(--soft); }
+.phases :is(td.plot, th:last-child) { width: 45%; min-width: 260px; padding-inline: 16px 0; } .phases .plot svg { display: block; }
+.phases .setup td { padding-top: 12px; font-size: 13px; white-space: normal; }
+.phases .fence { fill: var(--fault); } .phases .detection { fill: var(--info); } .phases .lock_recovery { fill: #b455c9; }
+.phases .journal_replay { fill: var(--good); } .phases .first_operation { fill: var(--text); }
+.phases .limits { fill: var(--code); stroke: var(--soft); } .phases .missed { fill: var(--bad-soft); stroke: var(--bad); }
 .chart { overflow-x: auto; } .chart table { width: auto; } .chart td { padding: 0 8px 0 0; border: 0; font-size: 12px; line-height: 20px; white-space: nowrap; }
 .chart .lanes svg { fill: none; stroke: currentColor; stroke-width: 1.3; background: linear-gradient(90deg, transparent 19px, var(--line) 0 21px, transparent 0) 0 0 / 40px; }
 .audits td:first-child { width: 1%; } .events td { font-size: 13px; padding: 2px 14px 2px 0; } .events td:not(:last-child) { width: 1%; white-space: nowrap; }
@@ -70,14 +76,15 @@ i.pass { background: var(--good); } i.fail { background: var(--bad); } i.skip { 
   h3 { font-size: 13px; } .small, pre { font-size: 12px; }
   details.case { padding: 0 10px; } details.case > summary { flex-wrap: wrap; margin: 0 -10px; padding: 8px 10px; gap: 2px 8px; }
   details.case > summary b { flex: 1 0 100%; order: 1; font-size: 13px; }
+  table.phases tr td.plot { width: 100%; padding: 0; border: 0; } .phases td.soft { display: none; }
   dl.story { display: block; } dl.story dt { margin-top: 4px; } dl.facts { gap: 4px 12px; }
   table:not(.events), table:not(.events) tbody { display: block; width: 100%; }
   table:not(.events) tr { display: flex; flex-wrap: wrap; gap: 2px 10px; padding: 7px 0; border-bottom: 1px solid var(--line); }
   table:not(.events) tr:has(th), td:empty { display: none; }
   body table:not(.events) tr td:not(.plot) { padding: 0; border: 0; width: auto; min-width: 0; max-width: 100%; text-align: left;
     white-space: normal; overflow-wrap: anywhere; }
-  table.cases td:nth-child(2) { flex: 1 0 70%; } table.cases tr.suite { padding-top: 16px; } .spreads td.plot { width: 100%; padding: 0 6px; border: 0; }
-  table.audits td:last-child, table:is(.intervals, .spreads) td:first-child, table.morning td:nth-child(2) { flex-basis: 100%; }
+  table.cases td:nth-child(2) { flex: 1 0 70%; } table.cases tr.suite { padding-top: 16px; }
+  table.audits td:last-child, table.intervals td:first-child, table.morning td:nth-child(2) { flex-basis: 100%; }
   td[data-title] { font-size: 13px; } td[data-title]::before { content: attr(data-title) " "; color: var(--soft); }
   .command pre { padding: 38px 10px 10px; } td svg[viewBox] { max-width: 100%; height: auto; } }
 @media print { button { display: none; } }
@@ -97,7 +104,7 @@ inline constexpr char html_graphics_style[] = R"css(
 svg text { font: 11px system-ui, "Segoe UI", "Noto Sans", "DejaVu Sans", sans-serif; fill: var(--text); }
 svg.bar .band { fill: var(--info); fill-opacity: .2; } svg .rail { fill: var(--line); } svg .bound { stroke: var(--info); stroke-width: 1.5; }
 svg .good { fill: var(--good); } svg .bad { fill: var(--bad); } svg .fault { fill: var(--fault); } svg .info { fill: var(--info); } svg .step { fill: var(--soft); }
-svg.timeline, svg.m, svg.key, svg.spread { overflow: visible; } svg .grid { stroke: var(--line); }
+svg.timeline, svg.m, svg.key { overflow: visible; } svg .grid { stroke: var(--line); }
 svg text.lane { font-weight: 600; } svg text.tick { text-anchor: middle; fill: var(--soft); }
 svg text.first { text-anchor: start; } svg text.before, svg text.last { text-anchor: end; }
 svg.m use { stroke: var(--card); stroke-width: 1; }
@@ -110,7 +117,7 @@ svg .member { fill: var(--good); } svg .connected { fill: var(--info); } svg .re
 svg .expected { fill: var(--bad); fill-opacity: .07; stroke: var(--bad); stroke-dasharray: 4 3; stroke-width: 1; vector-effect: non-scaling-stroke; }
 svg .beats { stroke: var(--soft); stroke-width: 1.2; fill: none; vector-effect: non-scaling-stroke; }
 svg .cursor { stroke: var(--soft); stroke-width: 1; pointer-events: none; }
-svg .box { fill: var(--info); fill-opacity: .18; } svg .now { fill: var(--info); fill-opacity: .75; } svg .past { fill: var(--soft); fill-opacity: .35; }
+svg .now { fill: var(--info); fill-opacity: .75; } svg .past { fill: var(--soft); fill-opacity: .35; }
 svg .cell { fill: var(--code); stroke: var(--line); } svg .cell.green { fill: var(--good-soft); stroke: var(--good); }
 svg .cell.red { fill: var(--bad); } svg .cell.due { fill: var(--bad-soft); stroke: var(--line); }
 svg .cell.wrong { stroke: var(--bad); stroke-width: 2.5; stroke-dasharray: 2 3; }

@@ -9,7 +9,6 @@
 
 #include "base/temporary_dir.h"
 #include "cluster/topology.h"
-#include "report/distribution_svg.h"
 #include "report/example_run_for_test.h"
 #include "report/svg.h"
 #include "report/timeline_labels.h"
@@ -137,29 +136,6 @@ TEST(Html, ShowsTimeoutsOfACase) {
       index_html(run, split_events_by_case(run, {})),
       HasSubstr(
           "<dt>Cluster</dt><dd>three-node, 3 nodes, disk mode, dead after 4 samples of 2 s, o2net idle 4 s, keepalive 1 s, reconnect 1 s, kernel lab</dd>"));
-}
-
-TEST(Html, SeparatesTimesByTimeouts) {
-  std::vector<ReactionTime> now = {{"detect", "A.B", 8, "threshold 4, idle 4 s"},
-                                   {"detect", "A.C", 9, "threshold 4, idle 4 s"},
-                                   {"detect", "A.B", 62, "threshold 31, idle 30 s"}};
-  const std::string page =
-      reaction_time_distributions_html(now, {{"detect", "A.B", 64, "threshold 31, idle 30 s"}});
-  EXPECT_EQ(times(page, "<svg"), 2U);
-  EXPECT_THAT(page, HasSubstr("<b>Detect</b> threshold 4, idle 4 s<br>"));
-  EXPECT_THAT(page, HasSubstr(">median of 2: 8.50 s</td>"));
-  EXPECT_THAT(page, HasSubstr(">62.00 s<br>")) << "one value has no median";
-  EXPECT_EQ(times(page, "earlier: 64.00 s"), 1U) << "compared with earlier runs with the same timeouts";
-  EXPECT_THAT(page, Not(HasSubstr("middle half")));
-}
-
-TEST(Html, TimeThatMissedItsBoundIsRed) {
-  const std::string page = reaction_time_distributions_html(
-      {{"fenced", "A.Late", 12, "", make_interval("x", 12s, 4s, 9s)}, {"fenced", "A.Good", 6}}, {});
-  EXPECT_THAT(page, HasSubstr("<circle class=\"bad\" cx=\"100.00%\""));
-  EXPECT_THAT(page, HasSubstr("<circle class=\"now\" cx=\"50.00%\""));
-  EXPECT_THAT(page, HasSubstr("<rect class=\"bad\" x=\"75.00%\""));
-  EXPECT_THAT(page, HasSubstr("A.Late missed its bound of 9.00 s"));
 }
 
 TEST(Html, FailureStartsWithItsTimeline) {

@@ -35,6 +35,7 @@ std::string run_json(const RunResult& run) {
 std::string verdict_json(const CaseResult& result) {
   nlohmann::json out = result;
   out.erase("intervals");
+  out.erase("incidents");
   out.erase("console_tail");
   out["case"] = result.full_name();
   return pretty_json(out);
@@ -44,7 +45,8 @@ std::string timing_json(const CaseResult& result) {
   return pretty_json({{"case", result.full_name()},
                       {"started_ns", to_ns(result.started)},
                       {"ended_ns", to_ns(result.ended)},
-                      {"intervals", result.intervals}});
+                      {"intervals", result.intervals},
+                      {"incidents", result.incidents}});
 }
 
 RunResult read_results(const fs::path& path) {

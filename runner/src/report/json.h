@@ -15,7 +15,7 @@ std::string results_json(const RunResult& run);
 std::string run_json(const RunResult& run);
 /// Returns verdict.json of a case, which holds everything except the intervals and the console output.
 std::string verdict_json(const CaseResult& result);
-/// Returns timing.json of a case: {"case", "started_ns", "ended_ns", "intervals": [...]}.
+/// Returns timing.json of a case: {"case", "started_ns", "ended_ns", "intervals", "incidents"}.
 std::string timing_json(const CaseResult& result);
 
 /// Reads a results.json. `path` is the file or its run directory. Throws ErrorKind::input, naming the file,

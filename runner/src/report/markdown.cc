@@ -7,6 +7,7 @@
 #include <map>
 
 #include "base/count_text.h"
+#include "report/incident_groups.h"
 #include "report/known_bug_text.h"
 #include "report/legs.h"
 #include "report/outcome.h"
@@ -40,6 +41,13 @@ std::vector<std::string> markdown_setup_items(const RunResult& run) {
   return out;
 }
 
+std::string markdown_incidents(const RunResult& run) {
+  std::string out;
+  // An indented block keeps the columns, and has no markup.
+  for (const std::string& line : incident_summary_lines(run)) out += "    " + line + "\n";
+  return out.empty() ? "" : "\n### Failover times\n\n" + out;
+}
+
 }  // namespace
 
 std::string markdown_code(const std::string& text, size_t max_bytes) {
@@ -67,7 +75,7 @@ std::string markdown_summary(const RunResult& run) {
   return fmt::format("## o2lab: {}{}\n", summary_line(count_results(run.cases)),
                      run.unfinished.empty() ? "" : "; the run did not finish") +
          (omitted.empty() ? "" : "\n" + omitted + "\n") + markdown_list("Problems", problems) +
-         markdown_list("Failed", failed) + markdown_list("Warnings", warnings) +
+         markdown_list("Failed", failed) + markdown_incidents(run) + markdown_list("Warnings", warnings) +
          markdown_list("Failed as expected", expected) + markdown_list("Known bugs", known) +
          markdown_list("Skipped", skipped) + markdown_list("Set-up", markdown_setup_items(run));
 }

@@ -306,19 +306,15 @@ void write_merged_verdicts(const RunResult& run, const fs::path& run_dir) {
 }
 
 bool store_merged_run_in_history(RunHistory& history, const RunResult& run, const fs::path& run_dir,
-                                 const std::vector<CaseEvents>& case_events,
                                  const std::vector<std::string>& replaces) {
   bool added = false, first = true;
   for (MergedRunLeg& leg : split_into_legs(run)) {
     if (!leg.has_any_shard_results) continue;
     if (!leg.name.empty()) leg.run.id += "-" + leg.name;
-    std::vector<CaseEvents> events;
-    for (const size_t at : leg.case_indices)
-      if (at < case_events.size()) events.push_back(case_events[at]);
     // The first call of history.add() also deletes the runs in `replaces`, so that the deletion and the first
     // insertion share one transaction.
-    const bool is_new = history.add(leg.run, run_dir, events,
-                                    std::exchange(first, false) ? replaces : std::vector<std::string>{});
+    const bool is_new =
+        history.add(leg.run, run_dir, std::exchange(first, false) ? replaces : std::vector<std::string>{});
     added = added || is_new;
   }
   return added;

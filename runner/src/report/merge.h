@@ -58,7 +58,6 @@ void write_merged_verdicts(const RunResult& run, const fs::path& run_dir);
 /// legs (kernel and topology groups) is stored as one run per leg, with the ID "RUN_ID-LEG". Also deletes the
 /// stored runs whose IDs are in `replaces`. Returns false if all legs were already stored.
 bool store_merged_run_in_history(RunHistory& history, const RunResult& run, const fs::path& run_dir,
-                                 const std::vector<CaseEvents>& case_events,
                                  const std::vector<std::string>& replaces = {});
 
 }  // namespace o2lab

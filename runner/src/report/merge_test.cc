@@ -188,15 +188,15 @@ class MergedHistory : public testing::Test {
 
 TEST_F(MergedHistory, StoresEachCaseOnce) {
   const std::vector<MergeInput> parts{part("1", "lab", {"A"}), part("2", "debug", {"A"})};
-  for (const MergeInput& one : parts) history_.add(one.run, one.dir, {});
+  for (const MergeInput& one : parts) history_.add(one.run, one.dir);
   const RunResult run = merge_runs(parts).run;
-  EXPECT_TRUE(store_merged_run_in_history(history_, run, dir_, {}, {"1", "2"}));
+  EXPECT_TRUE(store_merged_run_in_history(history_, run, dir_, {"1", "2"}));
   EXPECT_THAT(history_.cases("*"), SizeIs(2));
   EXPECT_THAT(history_.run_ids_matching("*"),
               testing::UnorderedElementsAre(run.id + "-lab", run.id + "-debug"));
   EXPECT_EQ(history_.cases("*", run.id + "-debug")[0].kernel_hash, "debug-hash");
-  EXPECT_FALSE(store_merged_run_in_history(history_, run, dir_, {}));
-  EXPECT_TRUE(store_merged_run_in_history(history_, run, dir_, {}, history_.run_ids_matching(run.id + "-*")));
+  EXPECT_FALSE(store_merged_run_in_history(history_, run, dir_));
+  EXPECT_TRUE(store_merged_run_in_history(history_, run, dir_, history_.run_ids_matching(run.id + "-*")));
   EXPECT_THAT(history_.cases("*"), SizeIs(2));
 }
 
@@ -218,7 +218,7 @@ TEST_F(MergedHistory, EarlierMergedRunsCountAsOne) {
     return merge_runs(parts).run;
   };
   const RunResult first = night("a", 1, Verdict::fail), now = night("b", 2, Verdict::pass);
-  store_merged_run_in_history(history_, first, dir_ / first.id, {});
+  store_merged_run_in_history(history_, first, dir_ / first.id);
   const EarlierResults past = history_.earlier_results(now);
   ASSERT_THAT(past.runs, SizeIs(1));
   EXPECT_EQ(past.runs[0].id, first.id);

@@ -178,7 +178,7 @@ TEST(Write, ReportsAreValidWithAnyGuestOutput) {
   }
   EXPECT_EQ(files, 7 + 2 * 6);
   RunHistory history(folder.path() / "history.db");
-  ASSERT_TRUE(history.add(run, folder.path(), split_events_by_case(run, events)));
+  ASSERT_TRUE(history.add(run, folder.path()));
   const std::vector<StoredCase> stored = history.cases("*");
   const NightlyReport nightly =
       build_nightly_report(history.stored_runs(), stored, {}, history.kernel_reports_before(0));

@@ -117,8 +117,7 @@ std::vector<std::string> unfinished_runs_in(const fs::path& results, int64_t sin
   return out;
 }
 
-EarlierResults store_in_history(const RunResult& run, const fs::path& run_dir,
-                                const std::vector<CaseEvents>& case_events) {
+EarlierResults store_in_history(const RunResult& run, const fs::path& run_dir) {
   try {
     // Merged runs and their input runs use the user's default history database, even if they are in a
     // directory given with --results.
@@ -132,7 +131,7 @@ EarlierResults store_in_history(const RunResult& run, const fs::path& run_dir,
         std::ranges::any_of(run.cases, [](const CaseResult& one) { return one.verdict != Verdict::skip; });
     if (any_ran && !contains(run.command, "--no-faults") && not_comparable_reason(run_dir).empty() &&
         !is_merge_related)
-      history.add(run, run_dir, case_events, {run.id});
+      history.add(run, run_dir, {run.id});
     return past;
   } catch (const std::exception& error) {
     fmt::print(stderr, "o2lab: this run could not be stored in the history: {}\n", error.what());

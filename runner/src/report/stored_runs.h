@@ -38,10 +38,9 @@ std::string run_id_pattern_from_argument(RunHistory& history, const std::string&
 std::vector<std::string> matching_run_ids(RunHistory& history, const std::string& pattern);
 
 /// Stores `run` in the history and returns the earlier results of its cases, for the HTML report.
-/// `case_events` comes from split_events_by_case(). Replaces any stored copy of the run, which may date from
+/// Replaces any stored copy of the run, which may date from
 /// before the run finished. Database errors are printed to stderr and do not affect the run.
-EarlierResults store_in_history(const RunResult& run, const fs::path& run_dir,
-                                const std::vector<CaseEvents>& case_events);
+EarlierResults store_in_history(const RunResult& run, const fs::path& run_dir);
 
 /// Returns the IDs of those `runs` that did not finish. Older o2lab versions stored every run as finished, so
 /// the journal in each run's directory is checked too, if the directory still exists.

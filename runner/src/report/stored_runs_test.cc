@@ -51,7 +51,7 @@ class HistoryOfADirectory : public testing::Test {
     const fs::path run_dir = dir_.path() / folder / id;
     fs::create_directories(run_dir);
     write_file(run_dir / "results.json", results_json(run));
-    store_in_history(run, run_dir, split_events_by_case(run, {}));
+    store_in_history(run, run_dir);
   }
   static std::optional<std::string> variable(const char* name) {
     const char* value = std::getenv(name);
@@ -87,7 +87,7 @@ TEST_F(HistoryOfADirectory, RunDirectoryMayEndWithASlash) {
 TEST_F(HistoryOfADirectory, StartsWithItsRunsFromTheUsersHistory) {
   const RunResult run = example_run();
   const fs::path older = dir_.path() / "elsewhere/older";
-  RunHistory().add(run, older, split_events_by_case(run, {}));
+  RunHistory().add(run, older);
   ran("results", "mine");
   ran("elsewhere", "newer");
   RunHistory there = open_history(dir_.path() / "elsewhere");

@@ -44,7 +44,7 @@ void write_reports(EndedRun& run, const Strategy::Conclusion& conclusion) {
     const std::vector<CaseEvents> parts = split_events_by_case(run.result, std::move(run.events));
     // The history recognises a special run, such as a bisection, by the conclusion's files. Without them, the
     // run must stay out of the history.
-    if (complete) extras.earlier_results = store_in_history(run.result, run.dir, parts);
+    if (complete) extras.earlier_results = store_in_history(run.result, run.dir);
     write_run_reports(run.result, parts, run.dir, std::move(extras));
   } catch (const std::exception& error) {
     run.write_errors.emplace_back(error.what());

@@ -4,6 +4,7 @@
 #include <sstream>
 
 #include "base/error.h"
+#include "workload/blocked_operation.h"
 
 namespace o2lab {
 
@@ -64,8 +65,12 @@ void History::handle_line(Source& source, const StampedLine& line) {
     log_ << to_ns(line.at) << ' ' << source.node->name() << ' ' << line.text << '\n' << std::flush;
     if (line.text.starts_with("ready ")) source.ready = true;
     const bool ends = line.text.starts_with("end ");
-    if (take_history_line(line.text, source.node->number(), line.at, source.ops, source.open) && ends)
+    if (take_history_line(line.text, source.node->number(), line.at, source.ops, source.open) && ends) {
       ++source.done;
+      const HistoryOp& op = *std::find_if(source.ops.rbegin(), source.ops.rend(),
+                                          [&](const HistoryOp& one) { return one.ended == line.at; });
+      if (op.ok()) log_if_blocked(*source.node, op.kind + " " + op.object, op.begun, line.at);
+    }
   }
   hub_.notify();
 }

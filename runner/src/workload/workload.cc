@@ -5,6 +5,7 @@
 #include <cstdio>
 
 #include "base/error.h"
+#include "workload/blocked_operation.h"
 
 namespace o2lab {
 
@@ -13,18 +14,19 @@ Appender::Appender(Node& node, WaitHub& hub, const std::string& file, Duration p
   acked_->node = node.number();
   acked_->file = file;
   const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(pause).count();
-  process_ =
-      node.start(fmt::format("exec o2work append {} --node {} --interval-ms {}", file, node.number(), ms),
-                 [this](const StampedLine& line) {
-                   long long record = 0;
-                   if (std::sscanf(line.text.c_str(), "ack %lld", &record) != 1) return;
-                   {
-                     const std::lock_guard lock(mutex_);
-                     acks_.push_back({record, line.at});
-                     acked_->acknowledged = record;
-                   }
-                   hub_.notify();
-                 });
+  process_ = node.start(
+      fmt::format("exec o2work append {} --node {} --interval-ms {}", file, node.number(), ms),
+      [this, pause, began = Clock::now()](const StampedLine& line) mutable {
+        long long record = 0;
+        if (std::sscanf(line.text.c_str(), "ack %lld", &record) != 1) return;
+        log_if_blocked(node_, "append to " + file_, std::exchange(began, line.at + pause), line.at);
+        {
+          const std::lock_guard lock(mutex_);
+          acks_.push_back({record, line.at});
+          acked_->acknowledged = record;
+        }
+        hub_.notify();
+      });
 }
 
 int64_t Appender::acknowledged() const {
@@ -72,8 +74,9 @@ FileLock::FileLock(Node& node, WaitHub& hub, const std::string& file, LockKind k
     : node_(node), hub_(hub), file_(file) {
   const std::string command =
       fmt::format("exec o2work lock {} --hold{}", file, kind == LockKind::fcntl ? " --posix" : "");
-  process_ = node.start(command, [this](const StampedLine& line) {
+  process_ = node.start(command, [this, began = Clock::now()](const StampedLine& line) {
     if (line.text.rfind("locked ", 0) != 0) return;
+    log_if_blocked(node_, "lock " + file_, began, line.at);
     {
       const std::lock_guard lock(mutex_);
       granted_at_ = line.at;

@@ -48,13 +48,11 @@ std::vector<std::string> replaced_run_ids(RunHistory& history, const std::vector
 }
 
 void update_history_after_merge(const MergedRun& merged, const std::vector<MergeInput>& parts,
-                                const fs::path& dir, const std::vector<CaseEvents>& events,
-                                ReportExtras& extras) {
+                                const fs::path& dir, ReportExtras& extras) {
   try {
     RunHistory history;
     extras.earlier_results = history.earlier_results(merged.run);
-    store_merged_run_in_history(history, merged.run, dir, events,
-                                replaced_run_ids(history, parts, merged.run.id));
+    store_merged_run_in_history(history, merged.run, dir, replaced_run_ids(history, parts, merged.run.id));
   } catch (const std::exception& error) {
     fmt::print(stderr, "o2lab: this run could not be stored in the history: {}\n", error.what());
   }
@@ -81,7 +79,7 @@ static int run_merge(const MergeOptions& options) {
   const fs::path dir = options.results / merged.run.id;
   const std::vector<CaseEvents> events = write_merged_cases(merged, dir);
   ReportExtras extras;
-  update_history_after_merge(merged, parts, dir, events, extras);
+  update_history_after_merge(merged, parts, dir, extras);
   write_run_reports(merged.run, events, dir, std::move(extras));
   for (const MergeInput& part : parts)
     write_file(part.dir / kMergedMarkerFileName, pretty_json({{"into", merged.run.id}}));

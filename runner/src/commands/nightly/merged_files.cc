@@ -37,6 +37,7 @@ std::vector<CaseEvents> write_merged_cases(MergedRun& merged, const fs::path& di
   fs::create_directories(dir / "cases", error);
   if (error) fail(ErrorKind::environment, "{}: cannot be created: {}", dir.native(), error.message());
   for (const auto& [from, to] : merged.case_dirs_to_copy) link_or_copy_case_dir(from, dir / to);
+  add_missing_incidents(merged.run, merged.events);
   write_merged_verdicts(merged.run, dir);
   merged.events.write(dir / "events.jsonl", merged.run.wall_offset);
   return split_events_by_case(merged.run, std::move(merged.events));

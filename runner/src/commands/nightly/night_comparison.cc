@@ -8,7 +8,6 @@
 #include "cli/bug_rates.h"
 #include "commands/nightly/night_items.h"
 #include "report/history.h"
-#include "report/run_events.h"
 #include "report/summary_line.h"
 
 namespace o2lab {
@@ -24,14 +23,12 @@ void store_night_runs(RunHistory& history, const std::vector<NightRun>& runs) {
     const VerdictCounts counts = count_results(run.cases);
     const auto old = std::ranges::find(stored, run.id, &StoredRun::id);
     const bool has_events = fs::exists(dir / "events.jsonl");
-    // Reading the events takes long, and `o2lab run` has usually stored the same results.
+    // `o2lab run` has usually stored the same results.
     if (has_events && old != stored.end() && old->finished && old->passed == counts.passed &&
         old->failed == counts.failed && old->skipped == counts.skipped &&
         old->ended_ns - old->started_ns == run.duration.count())
       continue;
-    history.add(run, dir,
-                has_events ? split_events_by_case(run, read_events(dir)) : std::vector<CaseEvents>(),
-                {run.id});
+    history.add(run, dir, {run.id});
   }
 }
 

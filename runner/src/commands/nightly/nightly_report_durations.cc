@@ -246,6 +246,12 @@ DurationChanges find_duration_changes(const std::vector<StoredCase>& tonight,
         !was_reported_before(host_slowdowns, key, series, out.confidence_level_per_interval, slower);
     (slower ? out.slower : out.faster).push_back(std::move(found));
   }
+  for (DurationChange& phase : find_slower_phases(tonight, earlier)) {
+    std::erase_if(out.slower, [&](const DurationChange& one) {
+      return one.key == phase.key && one.interval_name == phase.interval_name;
+    });
+    out.slower.insert(out.slower.begin(), std::move(phase));
+  }
   return out;
 }
 

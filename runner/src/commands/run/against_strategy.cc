@@ -15,6 +15,7 @@
 #include "run/first_lines.h"
 #include "script/suite_case.h"
 #include "stats/comparison.h"
+#include "stats/phase_comparison.h"
 #include "suite/test_result.h"
 
 namespace o2lab {
@@ -43,6 +44,31 @@ std::vector<std::string> cost_lines(std::vector<CostComparison> costs, const std
   if (!timings_judged)
     out.push_back(fmt::format("Comparing the timings takes {0} passed runs on each kernel: --repeat {0}",
                               kMinRunsForCostTimings));
+  return out;
+}
+
+std::vector<ComparedPhase> compare_phases(const RunResult& run, const std::string& kernel) {
+  PhaseComparison comparison;
+  for (const CaseResult& one : run.cases)
+    if (one.verdict == Verdict::pass)
+      comparison.add(one.flavour == kernel ? PhaseComparison::Side::tested : PhaseComparison::Side::base,
+                     one.full_name(), phase_intervals_of(one));
+  return comparison.compare();
+}
+
+std::vector<std::string> phase_lines(const std::vector<ComparedPhase>& phases, const std::string& kernel) {
+  std::vector<std::string> out;
+  for (const ComparedPhase& phase : phases)
+    if (phase.is_slower)
+      out.push_back(fmt::format("{} is slower on {}: {:.2f} s instead of {:.2f} s, in {} pairs of runs",
+                                phase.name, kernel, typical_seconds(phase.seconds),
+                                typical_seconds(phase.base_seconds), phase.seconds.size()));
+  const auto undecided =
+      std::ranges::count_if(phases, [](const ComparedPhase& phase) { return !phase.shift.has_interval; });
+  if (undecided > 0)
+    out.push_back(fmt::format("Comparing {0} of the {1} failover phases takes more runs: --repeat {2}",
+                              undecided, phases.size(), kMinPairsForPhases));
+  if (out.empty()) out.push_back("No failover phase is slower on " + kernel);
   return out;
 }
 
@@ -221,6 +247,12 @@ Strategy::Conclusion AgainstStrategy::conclude(WorkerPool& pool) {
         !differ && std::ranges::any_of(costs, &CostComparison::is_unaccepted_growth);
     answer.insert(costs_come_first ? answer.begin() : answer.end(), lines.begin(), lines.end());
     result.statistics["costs"] = costs;
+  }
+  if (const std::vector<ComparedPhase> phases = compare_phases(result, kernels_[0]); !phases.empty()) {
+    const std::vector<std::string> lines = phase_lines(phases, kernels_[0]);
+    const bool phases_come_first = !differ && std::ranges::any_of(phases, &ComparedPhase::is_slower);
+    answer.insert(phases_come_first ? answer.begin() : answer.end(), lines.begin(), lines.end());
+    result.statistics["phases"] = phases;
   }
   result.statistics["answer"] = answer;
   if (options_.until_confident > 0) result.statistics["sampling"] = "outcome";

@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "judge/case_deaths.h"
+
+#include <algorithm>
+#include <set>
+#include <span>
+
+#include "judge/fence_oracle.h"
+#include "judge/timeline.h"
+
+namespace o2lab {
+namespace {
+
+/// Faults that begin within this time count as one, such as the hang of all disks of a node.
+constexpr Duration kSimultaneousFaults = 2s;
+
+bool has_cause(const Event& event, Cause cause) {
+  return event.fields.value("cause", "") == name_of(cause);
+}
+
+bool is_self_fence(const Event& death) {
+  return has_cause(death, Cause::quorum) || has_cause(death, Cause::disk_timeout) ||
+         has_cause(death, Cause::own_link) || has_cause(death, Cause::watchdog);
+}
+
+/// Returns the name of the event if it has stopped the node in the way of `death`, and otherwise null.
+const char* fatal_fault_name(const Event& event, const Event& death) {
+  if (event.is(event_type::kPowerCut) && has_cause(death, Cause::host_power)) return "power cut";
+  if (event.is(event_type::kSysrqCrash) && has_cause(death, Cause::panic)) return "SysRq crash";
+  if (event.is(event_type::kNmi) && has_cause(death, Cause::panic)) return "NMI";
+  if (event.is(event_type::kReboot) && has_cause(death, Cause::guest_reboot)) return "reboot";
+  if (event.is(event_type::kOrderlyShutdown) && has_cause(death, Cause::guest_power_off)) return "shutdown";
+  return nullptr;
+}
+
+bool can_lead_to_fence(const Event& fault, const Event& death) {
+  const bool by_manager = has_cause(death, Cause::host_power) || has_cause(death, Cause::poison_pill) ||
+                          has_cause(death, Cause::watchdog) || has_cause(death, Cause::guest_reboot);
+  if (fault.is(event_type::kNetworkFault))
+    return (by_manager || has_cause(death, Cause::quorum)) &&
+           std::ranges::any_of(fault.fields.value("links", std::vector<std::set<int>>()),
+                               [&](const std::set<int>& ends) { return ends.contains(death.node); });
+  if (fault.node != death.node) return false;
+  if (fault.is(event_type::kDiskHang) || fault.is(event_type::kDiskFaultOn) ||
+      fault.is(event_type::kFailWritesOn))
+    return by_manager || has_cause(death, Cause::disk_timeout);
+  return by_manager && (fault.is(event_type::kNodePaused) || fault.is(event_type::kProgramSignalled));
+}
+
+/// Returns the faults that were in force at the death and can have led to it, oldest first.
+std::vector<Span> suspected_faults(std::span<const Event> life, const Event& death,
+                                   const std::vector<Span>& spans) {
+  std::vector<Span> out;
+  for (const Event& event : life) {
+    if (!can_lead_to_fence(event, death)) continue;
+    const auto span = std::ranges::find_if(spans, [&](const Span& one) {
+      return one.kind == Span::Kind::fault && one.from == event.at && one.node == event.node;
+    });
+    if (span != spans.end() && span->to + kSimultaneousFaults >= death.at) out.push_back(*span);
+    if (!event.is(event_type::kProgramSignalled)) continue;
+    Span& signal = out.emplace_back();
+    signal.from = event.at;
+    signal.label = event.fields.value("program", "") + " gets SIG" + event.fields.value("signal", "");
+  }
+  return out;
+}
+
+/// `life` has the events since the node was powered on.
+Incident incident_of_death(std::span<const Event> life, const Event& death, const std::vector<Span>& spans,
+                           TimePoint origin) {
+  Incident out{.node = death.node,
+               .cause = has_cause(death, Cause::host_power) ? "power_fence" : death.fields.value("cause", ""),
+               .died_at = death.at - origin,
+               .fenced_itself = is_self_fence(death)};
+  const Event* expectation = nullptr;
+  for (const Event& event : life) {
+    if (event.node != death.node) continue;
+    if (event.is(event_type::kExpectedDeath) &&
+        event.fields.value("cause", "") == death.fields.value("cause", ""))
+      expectation = &event;
+    if (const char* name = fatal_fault_name(event, death)) {
+      if (event.is(event_type::kPowerCut)) out.cause = "power_cut";
+      out.fault = name;
+      out.fault_at = event.at - origin;
+      return out;
+    }
+  }
+  std::vector<Span> faults = suspected_faults(life, death, spans);
+  // A case announces a death before it injects the fault. Older faults were harmless.
+  if (expectation != nullptr && !faults.empty() && faults.back().from >= expectation->at)
+    std::erase_if(faults, [&](const Span& fault) { return fault.from < expectation->at; });
+  if (!faults.empty() && faults.back().from - faults.front().from > kSimultaneousFaults) {
+    out.fault = "several faults that began at different times can have caused the death";
+  } else if (!faults.empty()) {
+    out.fault = faults.front().label;
+    out.fault_at = faults.front().from - origin;
+  } else if (expectation != nullptr) {
+    out.fault = "the step with which the case expected the death";
+    out.fault_at = expectation->at - origin;
+  } else {
+    out.fault = "no injected fault that can cause this death was in force";
+  }
+  if (expectation != nullptr && out.fenced_itself && out.fault_at) {
+    // Lab::hang_disk() restarts the window.
+    const Duration announced = expectation->at - origin;
+    const Duration since =
+        has_cause(death, Cause::disk_timeout) ? std::max(announced, *out.fault_at) : announced;
+    IncidentPhase& fence = out.phase(FailoverPhase::fence);
+    fence.earliest_end = since + Duration(expectation->fields.value("from_ns", int64_t{0}));
+    fence.latest_end = since + Duration(expectation->fields.value("to_ns", int64_t{0}));
+  }
+  return out;
+}
+
+}  // namespace
+
+std::vector<const Event*> find_death_events(const std::vector<Event>& events) {
+  std::vector<const Event*> out;
+  // A power cut and a fence are power-offs too.
+  std::set<int> powered_off, cut;
+  std::multiset<int> being_fenced;
+  for (const Event& event : events) {
+    if (event.is(event_type::kPowerOn)) {
+      powered_off.erase(event.node);
+      cut.erase(event.node);
+    }
+    if (event.is(event_type::kPowerCut)) cut.insert(event.node);
+    if (event.is(event_type::kPowerRequested)) being_fenced.insert(event.node);
+    if (event.is(event_type::kPowerRequestCompleted) && being_fenced.contains(event.node))
+      being_fenced.erase(being_fenced.find(event.node));
+    if (event.is(event_type::kPowerOff) && !being_fenced.contains(event.node)) powered_off.insert(event.node);
+    if (event.is(event_type::kNodeDied) && (!powered_off.contains(event.node) || cut.contains(event.node) ||
+                                            !has_cause(event, Cause::host_power)))
+      out.push_back(&event);
+  }
+  return out;
+}
+
+std::vector<Incident> find_deaths_and_faults(const std::vector<Event>& events, TimePoint origin) {
+  const std::vector<const Event*> deaths = find_death_events(events);
+  if (deaths.empty()) return {};
+  const std::vector<Span> spans = build_time_spans(events, events.front().at, events.back().at);
+  std::vector<Incident> out;
+  for (const Event* death : deaths) {
+    const Event* first = death;
+    while (first != events.data() && !(first->node == death->node && first->is(event_type::kPowerOn)))
+      --first;
+    out.push_back(incident_of_death({first, death}, *death, spans, origin));
+  }
+  return out;
+}
+
+}  // namespace o2lab

@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "judge/case_incidents.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/strings.h"
+#include "incident/measure_phases.h"
+#include "incident/recovery_message.h"
+#include "judge/case_deaths.h"
+#include "judge/fence_oracle.h"
+#include "judge/timeline.h"
+#include "stack/corosync.h"
+#include "stack/stack.h"
+#include "workload/blocked_operation.h"
+
+namespace o2lab {
+namespace {
+
+std::optional<FailoverEvent> fence_event_of(const Event& event) {
+  const bool is_request =
+      (event.is(event_type::kPowerRequested) && event.fields.value("action", "") != "on") ||
+      (event.is(event_type::kSbdMessage) && event.fields.value("kills", false));
+  if (!is_request && !confirms_fence(event)) return std::nullopt;
+  const bool by_sbd = event.source == event_source::kSbd;
+  return FailoverEvent{
+      .kind = is_request ? FailoverEvent::Kind::fence_requested : FailoverEvent::Kind::fence_confirmed,
+      .peer = event.node,
+      .observer = event.fields.value(by_sbd ? "from" : "by", 0),
+      .text = fmt::format("fence of node{} by {} {}", event.node, by_sbd ? "sbd" : "the power switch",
+                          is_request ? "requested" : "confirmed")};
+}
+
+/// A command counts if it names a mounted volume, and has no duration of its own.
+std::optional<FailoverEvent> operation_event_of(const Event& event) {
+  const bool is_command = event.is(event_type::kSshCommand);
+  if (!is_command && !event.is(event_type::kOperationUnblocked)) return std::nullopt;
+  const Duration waited = event.fields.value("ms", int64_t{0}) * 1ms;
+  const std::string text = event.fields.value(is_command ? "command" : "operation", "");
+  if (waited < kMinBlockedTime ||
+      (is_command && (event.fields.value("status", nlohmann::json()) != 0 || !contains(text, "/mnt") ||
+                      contains(text, "sleep") || text.starts_with("exec "))))
+    return std::nullopt;
+  return FailoverEvent{.kind = FailoverEvent::Kind::operation_completed,
+                       .observer = event.node,
+                       .waited = waited,
+                       .text = text};
+}
+
+std::optional<FailoverEvent> failover_event_of(const Event& event) {
+  if (event.is(event_type::kConsoleLine)) {
+    const std::string line = event.fields.value("text", "");
+    std::optional<FailoverEvent> out = parse_recovery_message(line);
+    if (out) {
+      out->observer = event.node;
+      out->text = line;
+    }
+    return out;
+  }
+  if (event.is(event_type::kMembershipChange)) {
+    const std::string peer = event.fields.value("node", ""), change = event.fields.value("event", "");
+    return FailoverEvent{
+        .kind = change == "down" ? FailoverEvent::Kind::node_down : FailoverEvent::Kind::node_up,
+        .peer = parse_number<int>(peer),
+        .observer = event.node,
+        .text = fmt::format("o2hb reports node {} {}", peer, change)};
+  }
+  if (std::optional<FailoverEvent> fence = fence_event_of(event)) return fence;
+  return operation_event_of(event);
+}
+
+/// A node that stops its heartbeat reports all nodes down, including itself. That detects no death.
+void drop_events_of_leaving_nodes(std::vector<FailoverEvent>& events) {
+  std::vector<std::pair<int, Duration>> leaves;
+  for (const FailoverEvent& event : events)
+    if (event.kind == FailoverEvent::Kind::node_down && event.peer == event.observer)
+      leaves.emplace_back(event.observer, event.at);
+  std::erase_if(events, [&](const FailoverEvent& event) {
+    return event.kind == FailoverEvent::Kind::node_down &&
+           std::ranges::any_of(leaves, [&](const auto& leave) {
+             return leave.first == event.observer && std::chrono::abs(leave.second - event.at) < 200ms;
+           });
+  });
+}
+
+void add_detection_bounds(Incident& incident, const Topology& topology) {
+  IncidentPhase& detection = incident.phase(FailoverPhase::detection);
+  if (!detection.begin) return;
+  const StackRow& stack = stack_of(topology);
+  if (stack.o2cb == HeartbeatMode::disk) {
+    const std::optional<Duration> heartbeat_ended =
+        incident.cause == name_of(Cause::disk_timeout) ? incident.fault_at : incident.died_at;
+    if (!heartbeat_ended) return;
+    detection.earliest_end = *heartbeat_ended + topology.dead_earliest();
+    detection.latest_end = *heartbeat_ended + topology.dead_latest();
+  } else if (!incident.fenced_itself && incident.phase(FailoverPhase::fence).begin) {
+    // corosync's timeouts give no bound for the time that the cluster manager takes to request the fence.
+    detection.earliest_end = *detection.begin + topology.token;
+    detection.latest_end = *detection.begin + Corosync::detected_latest(topology.nodes, topology.token);
+  }
+}
+
+}  // namespace
+
+std::vector<Incident> find_incidents(const std::vector<Event>& events, TimePoint origin,
+                                     const Topology* topology) {
+  std::vector<Incident> incidents = find_deaths_and_faults(events, origin);
+  if (incidents.empty()) return {};
+  std::vector<FailoverEvent> steps;
+  for (const Event& event : events)
+    if (std::optional<FailoverEvent> step = failover_event_of(event)) {
+      step->at = event.at - origin;
+      step->text = fmt::format("node{}: {}", step->observer, step->text);
+      steps.push_back(std::move(*step));
+    }
+  drop_events_of_leaving_nodes(steps);
+  measure_phases(incidents, steps);
+  if (topology != nullptr)
+    for (Incident& incident : incidents) add_detection_bounds(incident, *topology);
+  return incidents;
+}
+
+}  // namespace o2lab
