@@ -238,7 +238,8 @@ LAB_CASE(
   EXPECT_EQ(f.sockets.close(higher).hex, "") << "the higher node is the one that connects";
   f.region.join({kLower});
   attempts.accepted_at = Clock::now();
-  EXPECT_LT(attempts.accept() / 1ms, kHostSlack / 1ms) << "milliseconds from node up to the first attempt";
+  EXPECT_LT(attempts.accept() / 1ms, kSettings.reconnect * 4 / 5 / 1ms)
+      << "milliseconds from node up to the first attempt";
   check_failed_attempts(f, attempts);
   check_reconnects(f, attempts);
   check_second_region_causes_no_attempt(f, attempts);

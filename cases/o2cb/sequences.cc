@@ -92,7 +92,8 @@ LAB_CASE(
     # Nodes 1 and 3 keep quorum through node 2, until that node leaves.
     cut node1 node3 --for quorum_deadline+8s; stop node2 --at quorum_deadline+2s
     power-on node3; start all
-    cut node1 --one-way --for quorum_deadline+5s
+    # One late keepalive can start the idle timeout again.
+    cut node1 --one-way --for quorum_deadline+idle_timeout+idle_timeout+5s
   )");
 }
 

@@ -33,8 +33,18 @@ std::map<Subject, std::vector<int>> values_of(const Tracks& tracks, bool (*is_wa
   return out;
 }
 
+/// The kernel lists an idle connection as connected, but its quorum delay runs on into the next step.
+std::map<Subject, std::vector<int>> state_after_step(const Tracks& tracks) {
+  std::map<Subject, std::vector<int>> out = values_of(tracks, outlasts_step);
+  for (const auto& [subject, track] : tracks)
+    if (subject.topic == Topic::connection && !track.values.empty() && track.values.back() == kIdle &&
+        out.contains({Topic::connected_nodes, subject.node}))
+      out[subject] = {kIdle};
+  return out;
+}
+
 bool end_alike(const std::vector<Observation>& one, const std::vector<Observation>& other) {
-  return values_of(tracks_of(one), outlasts_step) == values_of(tracks_of(other), outlasts_step);
+  return state_after_step(tracks_of(one)) == state_after_step(tracks_of(other));
 }
 
 Duration end_of(const std::vector<Change>& changes) {
@@ -82,7 +92,7 @@ Outcomes ClusterModel::predict(const std::vector<Change>& changes) const {
 std::vector<Disagreement> ClusterModel::judge(const StepRecord& step) {
   if (const std::optional<Disagreement> wrong = wrong_heartbeat_period(step, timeouts_)) return {*wrong};
   const Tracks real = tracks_of(step.observations);
-  const auto fences = values_of(real, is_fence), final_state = values_of(real, outlasts_step);
+  const auto fences = values_of(real, is_fence), final_state = state_after_step(real);
   // All other decisions depend on who has fenced, so only those simulations may explain them.
   Outcomes with_same_fences, with_other_fences;
   std::vector<Simulation> next_states;
@@ -93,7 +103,7 @@ std::vector<Disagreement> ClusterModel::judge(const StepRecord& step) {
         tracks_of(simulation.run(step, ++next_seed_, kLags[(count + count / kStates) % kLags.size()]));
     const bool has_same_fences = values_of(tracks, is_fence) == fences;
     (has_same_fences ? with_same_fences : with_other_fences).add(tracks, step.length);
-    if (has_same_fences && next_states.size() < kStates && values_of(tracks, outlasts_step) == final_state)
+    if (has_same_fences && next_states.size() < kStates && state_after_step(tracks) == final_state)
       next_states.push_back(std::move(simulation));
     const size_t needed = count < kMaxSimulationsToFindStates ? kStates : 1;
     if (count % kStates == 0 && next_states.size() >= needed &&

@@ -143,6 +143,7 @@ struct BlockedSocket {
   Duration retry_at = kNever;
   std::vector<Segment> unsent = {};
   bool has_first_arrived = false;  ///< only the acknowledgement of the oldest segment was lost
+  bool has_sent_late = false;      ///< new data has left after the first timeout
 };
 
 /// A node's end of its connection to a peer.

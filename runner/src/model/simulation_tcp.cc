@@ -39,9 +39,10 @@ void Simulation::send(SimulatedNode& node, int peer, const Segment& segment) {
   if (const auto socket = std::ranges::find(blocked, segment.socket, &BlockedSocket::socket);
       socket != blocked.end()) {
     const bool is_connecting = !socket->unsent.empty() && socket->unsent[0].type == Segment::Type::syn;
-    // Without acknowledgements, TCP sends new data until its first timeout, and occasionally afterwards.
+    // Without acknowledgements, TCP sends new data until its first timeout, and at most once afterwards.
     const bool may_send = (socket->unsent.empty() && now_ - socket->since < up_to(500ms)) ||
-                          (segment.type >= Segment::Type::keepalive && loses_narrow_race());
+                          (segment.type >= Segment::Type::keepalive && loses_narrow_race() &&
+                           !std::exchange(socket->has_sent_late, true));
     if (is_connecting)
       blocked.erase(socket);
     else if (socket->has_first_arrived && may_send)

@@ -78,10 +78,10 @@ class SequenceRun {
     const model::Outcomes predicted = model_.predict(changes);
     sleep_interruptibly_until(lab_.hub(), "the nodes to decide",
                               std::max(Clock::now(), began + predicted.settled_at()) + quiet_time);
-    // TCP can take longer than predicted. If it never recovers, the model names the connection.
-    for (const Deadline limit = Deadline::in(kMaxTcpRecovery);
-         observer_.has_unsettled_connection() && !limit.passed();)
-      sleep_interruptibly_until(lab_.hub(), "an idle connection to recover", Clock::now() + kQuietTime);
+    if (observer_.has_unsettled_connection()) {
+      wait_for_idle_connections();
+      sleep_interruptibly_until(lab_.hub(), "the nodes to decide", Clock::now() + quiet_time);
+    }
     // No further step would judge a later fence.
     if (is_last) lab_.oracle().delegate_self_fences(false);
     model::StepRecord record = observer_.finish_step();
@@ -102,6 +102,17 @@ class SequenceRun {
   }
 
  private:
+  /// TCP can take longer than predicted. If it never recovers, the model names the connection.
+  void wait_for_idle_connections() {
+    const Deadline limit = Deadline::in(kMaxTcpRecovery);
+    lab_.hub().wait(
+        "an idle connection to recover", Deadline::in(2 * kMaxTcpRecovery),
+        [&] {
+          return PredicateResult{limit.passed() || !observer_.has_unsettled_connection(), "it is still idle"};
+        },
+        1s);
+  }
+
   /// Removing a region waits for its negotiation, which waits for a connection that may never come.
   model::Step without_blocking_stops(model::Step step) {
     for (model::Action& action : step)
@@ -143,10 +154,10 @@ bool is_healthy_and_unmounted(Lab& lab, Node& node) {
 
 /// Runs the steps up to the first that disagrees with the model, and returns that disagreement. `on_step`
 /// receives the number of each step, from 1, when it begins.
-std::optional<Finding> run_sequence_steps(Lab& lab, const std::vector<std::string>& steps,
+std::optional<Finding> run_sequence_steps(Lab& lab, const model::ClusterShape& shape,
+                                          const std::vector<std::string>& steps,
                                           const std::function<void(size_t)>& on_step) {
   if (steps.empty()) fail(ErrorKind::input, "the fault sequence has no step: write one step per line");
-  const model::ClusterShape shape = shape_of(lab);
   std::vector<model::Step> parsed;
   for (const std::string& line : steps) parsed.push_back(model::parse_step(line, shape));
   const Undo delegated([&] { lab.oracle().delegate_self_fences(false); });
@@ -162,11 +173,11 @@ std::optional<Finding> run_sequence_steps(Lab& lab, const std::vector<std::strin
   return finding;
 }
 
-void run_as_schedule(Lab& lab, const std::vector<std::string>& steps) {
+void run_as_schedule(Lab& lab, const model::ClusterShape& shape, const std::vector<std::string>& steps) {
   if (const std::string reason = missing_trace_reason(lab); !reason.empty()) throw CaseSkipped(reason);
   const Schedule whole = lab.use_schedule({lab.seed(), lab.spec().nodes, {}, steps});
   // The shrinker starts from the steps that have run.
-  const std::optional<Finding> finding = run_sequence_steps(lab, whole.steps, [&](size_t count) {
+  const std::optional<Finding> finding = run_sequence_steps(lab, shape, whole.steps, [&](size_t count) {
     Schedule begun = whole;
     begun.steps.resize(count);
     lab.record().schedule(begun);
@@ -187,18 +198,19 @@ void run_requested_fault_sequence(Lab& lab, std::string_view sequence) {
           "fault sequence: {} must run, see all nodes in all regions, and have nothing mounted: run all steps as one sequence, on a new cluster",
           node->name());
   const std::optional<Finding> finding =
-      run_sequence_steps(lab, model::step_lines_of(sequence), [](size_t) {});
+      run_sequence_steps(lab, shape_of(lab), model::step_lines_of(sequence), [](size_t) {});
   if (!finding) return;
   if (!lab.spec().manual) lab.record().fail(FailureClass::kernel, *finding);
   fail(ErrorKind::check, "{}", first_line(finding->text));
 }
 
 void run_fault_sequence(Lab& lab, std::string_view sequence) {
-  run_as_schedule(lab, model::step_lines_of(sequence));
+  run_as_schedule(lab, shape_of(lab), model::step_lines_of(sequence));
 }
 
 void run_random_fault_sequence(Lab& lab, int fault_steps) {
-  run_as_schedule(lab, model::draw_sequence(lab.seed(), shape_of(lab), fault_steps));
+  const model::ClusterShape shape = shape_of(lab);
+  run_as_schedule(lab, shape, model::draw_sequence(lab.seed(), shape, fault_steps));
 }
 
 }  // namespace o2lab
