@@ -28,8 +28,9 @@ struct FailoverEvent {
   int journal = 0;               ///< the slot or jid of a replay
   int observer = 0;              ///< the node that has logged the event
   Duration at{};
-  Duration waited{};      ///< how long a completed operation has taken
-  std::string text = {};  ///< for IncidentPhase::evidence
+  Duration waited{};            ///< how long a completed operation has taken
+  bool is_single_call = false;  ///< false for a command, which may be slow by itself
+  std::string text = {};        ///< for IncidentPhase::evidence
 };
 
 }  // namespace o2lab

@@ -8,6 +8,9 @@
 namespace o2lab {
 namespace {
 
+/// What has waited for a step of the recovery goes on within this time after it.
+constexpr Duration kMaxHandover = 15s;
+
 /// The part of one node in the recovery of one volume.
 struct RecoveryAttempt {
   const FailoverEvent* begin = nullptr;
@@ -19,7 +22,7 @@ struct IncidentEvents {
   const FailoverEvent* request = nullptr;
   const FailoverEvent* confirmation = nullptr;
   const FailoverEvent* down = nullptr;
-  bool has_rejoined = false;
+  std::optional<Duration> rejoined_at = {};
   std::vector<RecoveryAttempt> lock_recoveries = {}, replays = {};
 };
 
@@ -53,6 +56,11 @@ class PhaseMeter {
     const auto found = std::find_if(all_.rbegin(), all_.rend(), [&](const IncidentEvents& one) {
       return one.incident->node == event.peer && one.incident->began_at() <= event.at;
     });
+    // If the fault is unknown, the request for a fence is the first sign of an incident.
+    if (event.kind == Kind::fence_requested && (found == all_.rend() || found->rejoined_at))
+      for (IncidentEvents& one : all_)
+        if (one.incident->node == event.peer && one.incident->died_at > event.at)
+          return one.incident->fault_at ? nullptr : &one;
     return found == all_.rend() ? nullptr : &*found;
   }
 
@@ -61,7 +69,10 @@ class PhaseMeter {
   IncidentEvents* owner_of_journal(const FailoverEvent& event) {
     IncidentEvents* owner = nullptr;
     for (IncidentEvents& one : all_) {
-      if (one.incident->began_at() > event.at) continue;
+      // A node cannot mount again before the survivors have replayed its journal.
+      const bool is_over =
+          one.down != nullptr && one.rejoined_at && event.at - *one.rejoined_at > kMaxHandover;
+      if (one.incident->began_at() > event.at || is_over) continue;
       const auto last =
           std::find_if(one.replays.rbegin(), one.replays.rend(),
                        [&](const RecoveryAttempt& replay) { return replay.begin->volume == event.volume; });
@@ -92,7 +103,7 @@ class PhaseMeter {
     // The recovery of a node may begin after the node's heartbeat has returned.
     if (event.kind == Kind::replay_began) one->replays.push_back({&event});
     if (event.kind == Kind::lock_recovery_began) one->lock_recoveries.push_back({&event});
-    if (one->has_rejoined || event.observer == event.peer) return;
+    if (one->rejoined_at || event.observer == event.peer) return;
     if (event.kind == Kind::member_removed) one->lock_recoveries.push_back({&event});
     if ((event.kind == Kind::node_down || event.kind == Kind::member_removed) && one->down == nullptr)
       one->down = &event;
@@ -100,7 +111,7 @@ class PhaseMeter {
     if (event.kind == Kind::fence_confirmed && one->confirmation == nullptr) one->confirmation = &event;
     if (event.kind != Kind::node_up) return;
     if (event.at > one->incident->died_at)
-      one->has_rejoined = true;
+      one->rejoined_at = event.at;
     else if (one->down != nullptr && one->down->observer == event.observer)
       one->down = nullptr;
   }
@@ -136,12 +147,28 @@ class PhaseMeter {
         one.request != nullptr && (one.down == nullptr || one.request->at < one.down->at);
     const FailoverEvent* first = request_is_first ? one.request : one.down;
     if (first == nullptr) {
-      detection.absence_reason = one.has_rejoined ? "the node was back before a survivor declared it down"
-                                                  : "no survivor declared the node down before the log ends";
+      detection.absence_reason = one.rejoined_at ? "the node was back before a survivor declared it down"
+                                                 : "no survivor declared the node down before the log ends";
       return;
     }
-    detection.begin = first->at >= incident.died_at ? incident.died_at : incident.began_at();
+    // A node that has lost its disk is silent long before it dies.
+    const bool counts_from_fault = first->at < incident.died_at || incident.cause == "disk_timeout";
+    detection.begin = counts_from_fault ? incident.fault_at : incident.died_at;
+    if (!detection.begin) detection.absence_reason = incident.fault;
     end_with(detection, *first);
+  }
+
+  /// A node that has restarted or joined since the fault recovers only when the user mounts the volume.
+  bool is_by_later_mount(const Incident& incident, const FailoverEvent& begin) const {
+    return has_died(begin.observer, incident.began_at(), begin.at) ||
+           std::any_of(first_event_since(incident.began_at()), first_event_since(begin.at),
+                       [&](const FailoverEvent& event) {
+                         return event.kind == Kind::node_up && event.peer == begin.observer;
+                       });
+  }
+
+  std::vector<FailoverEvent>::const_iterator first_event_since(Duration at) const {
+    return std::ranges::lower_bound(events_, at, {}, &FailoverEvent::at);
   }
 
   /// A recovery counts from the end of the phase before it, so that a late start is measured too.
@@ -151,20 +178,20 @@ class PhaseMeter {
     for (const FailoverPhase earlier : kFailoverPhases)
       if (const std::optional<Duration> end = incident.phase(earlier).end; earlier < which && end)
         previous_end = std::max(previous_end, end);
-    // A node that has restarted recovers only when the user mounts the volume.
-    if (!previous_end || !incident.phase(FailoverPhase::detection).end ||
-        has_died(first.observer, incident.began_at(), first.at))
+    if (!previous_end || !incident.phase(FailoverPhase::detection).end || is_by_later_mount(incident, first))
       return first.at;
     return std::min(*previous_end, first.at);
   }
 
   void measure_recovery(Incident& incident, FailoverPhase which,
-                        const std::vector<RecoveryAttempt>& attempts) const {
+                        std::vector<RecoveryAttempt> attempts) const {
     IncidentPhase& phase = incident.phase(which);
     if (attempts.empty()) {
       phase.absence_reason = "no node logged a " + title_of(which);
       return;
     }
+    const auto is_late = [&](const RecoveryAttempt& one) { return is_by_later_mount(incident, *one.begin); };
+    if (!is_late(attempts.front()) && attempts.front().end != nullptr) std::erase_if(attempts, is_late);
     phase.begin = begin_of_recovery(incident, which, *attempts.front().begin);
     const FailoverEvent* last = nullptr;
     for (const RecoveryAttempt& attempt : attempts)
@@ -185,11 +212,17 @@ class PhaseMeter {
   void measure_first_operation(const IncidentEvents& one) const {
     Incident& incident = *one.incident;
     IncidentPhase& phase = incident.phase(FailoverPhase::first_operation);
-    const auto first = std::ranges::find_if(events_, [&](const FailoverEvent& event) {
-      return event.kind == Kind::operation_completed && event.observer != incident.node &&
-             one.down != nullptr && event.at >= one.down->at && event.at - event.waited < one.down->at;
-    });
-    if (first == events_.end() || (one.lock_recoveries.empty() && one.replays.empty())) {
+    const std::optional<Duration> recovered = std::max(incident.phase(FailoverPhase::lock_recovery).end,
+                                                       incident.phase(FailoverPhase::journal_replay).end);
+    const auto first =
+        one.down == nullptr || !recovered
+            ? events_.end()
+            : std::find_if(first_event_since(one.down->at), events_.end(), [&](const FailoverEvent& event) {
+                return event.kind == Kind::operation_completed && event.observer != incident.node &&
+                       event.at - event.waited < one.down->at &&
+                       (event.is_single_call || event.at <= *recovered + kMaxHandover);
+              });
+    if (first == events_.end()) {
       phase.absence_reason = "no operation waited for the recovery and then completed";
       return;
     }

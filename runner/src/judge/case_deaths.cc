@@ -47,8 +47,9 @@ bool can_lead_to_fence(const Event& fault, const Event& death) {
   return by_manager && (fault.is(event_type::kNodePaused) || fault.is(event_type::kProgramSignalled));
 }
 
-/// Returns the faults that were in force at the death and can have led to it, oldest first.
-std::vector<Span> suspected_faults(std::span<const Event> life, const Event& death,
+/// Returns the faults that can have led to the death, oldest first. They were still in force, or have
+/// followed its announcement.
+std::vector<Span> suspected_faults(std::span<const Event> life, const Event& death, const Event* expectation,
                                    const std::vector<Span>& spans) {
   std::vector<Span> out;
   for (const Event& event : life) {
@@ -56,11 +57,16 @@ std::vector<Span> suspected_faults(std::span<const Event> life, const Event& dea
     const auto span = std::ranges::find_if(spans, [&](const Span& one) {
       return one.kind == Span::Kind::fault && one.from == event.at && one.node == event.node;
     });
-    if (span != spans.end() && span->to + kSimultaneousFaults >= death.at) out.push_back(*span);
+    if (span != spans.end() && (span->to + kSimultaneousFaults >= death.at ||
+                                (expectation != nullptr && span->from >= expectation->at)))
+      out.push_back(*span);
     if (!event.is(event_type::kProgramSignalled)) continue;
+    const std::string prefix = event.fields.value("program", "") + " gets SIG";
+    std::erase_if(out, [&](const Span& one) { return one.label.starts_with(prefix); });
+    if (event.fields.value("signal", "") == "CONT") continue;
     Span& signal = out.emplace_back();
     signal.from = event.at;
-    signal.label = event.fields.value("program", "") + " gets SIG" + event.fields.value("signal", "");
+    signal.label = prefix + event.fields.value("signal", "");
   }
   return out;
 }
@@ -85,10 +91,12 @@ Incident incident_of_death(std::span<const Event> life, const Event& death, cons
       return out;
     }
   }
-  std::vector<Span> faults = suspected_faults(life, death, spans);
+  std::vector<Span> faults = suspected_faults(life, death, expectation, spans);
   // A case announces a death before it injects the fault. Older faults were harmless.
-  if (expectation != nullptr && !faults.empty() && faults.back().from >= expectation->at)
+  if (expectation != nullptr && !faults.empty() && faults.back().from >= expectation->at) {
     std::erase_if(faults, [&](const Span& fault) { return fault.from < expectation->at; });
+    if (faults.front().from - expectation->at < kSimultaneousFaults) faults.resize(1);
+  }
   if (!faults.empty() && faults.back().from - faults.front().from > kSimultaneousFaults) {
     out.fault = "several faults that began at different times can have caused the death";
   } else if (!faults.empty()) {

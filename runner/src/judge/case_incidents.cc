@@ -9,7 +9,6 @@
 #include "incident/measure_phases.h"
 #include "incident/recovery_message.h"
 #include "judge/case_deaths.h"
-#include "judge/fence_oracle.h"
 #include "judge/timeline.h"
 #include "stack/corosync.h"
 #include "stack/stack.h"
@@ -45,6 +44,7 @@ std::optional<FailoverEvent> operation_event_of(const Event& event) {
   return FailoverEvent{.kind = FailoverEvent::Kind::operation_completed,
                        .observer = event.node,
                        .waited = waited,
+                       .is_single_call = !is_command,
                        .text = text};
 }
 
@@ -60,6 +60,9 @@ std::optional<FailoverEvent> failover_event_of(const Event& event) {
   }
   if (event.is(event_type::kMembershipChange)) {
     const std::string peer = event.fields.value("node", ""), change = event.fields.value("event", "");
+    // A node that one region has lost can still be a member.
+    if (event.fields.value("class", "") == "region" && parse_number<int>(peer) != event.node)
+      return std::nullopt;
     return FailoverEvent{
         .kind = change == "down" ? FailoverEvent::Kind::node_down : FailoverEvent::Kind::node_up,
         .peer = parse_number<int>(peer),
@@ -89,11 +92,10 @@ void add_detection_bounds(Incident& incident, const Topology& topology) {
   if (!detection.begin) return;
   const StackRow& stack = stack_of(topology);
   if (stack.o2cb == HeartbeatMode::disk) {
-    const std::optional<Duration> heartbeat_ended =
-        incident.cause == name_of(Cause::disk_timeout) ? incident.fault_at : incident.died_at;
-    if (!heartbeat_ended) return;
-    detection.earliest_end = *heartbeat_ended + topology.dead_earliest();
-    detection.latest_end = *heartbeat_ended + topology.dead_latest();
+    // With several regions, the heartbeat can go on until the death.
+    detection.earliest_end = *detection.begin + topology.dead_earliest();
+    detection.latest_end =
+        (topology.volumes > 1 ? incident.died_at : *detection.begin) + topology.dead_latest();
   } else if (!incident.fenced_itself && incident.phase(FailoverPhase::fence).begin) {
     // corosync's timeouts give no bound for the time that the cluster manager takes to request the fence.
     detection.earliest_end = *detection.begin + topology.token;

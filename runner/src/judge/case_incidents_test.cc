@@ -82,6 +82,31 @@ TEST_F(CaseIncidents, FenceCountsFromTheFaultThatFitsItsCause) {
   EXPECT_THAT(phase(2, fence).absence_reason, HasSubstr("no injected fault"));
 }
 
+TEST_F(CaseIncidents, LostDiskIsDetectedFromTheFaultToTheGlobalEvent) {
+  add(10, 2, event_type::kDiskHang);
+  dies(70, 2, "disk_timeout");
+  add(71, 1, event_type::kMembershipChange, {{"node", "2"}, {"event", "down"}, {"class", "region"}});
+  sees(72, 1, 2, "down");
+  EXPECT_EQ(phase(0, detection).duration(), 62s);
+}
+
+TEST_F(CaseIncidents, WaitForALaterMountIsNoRecoveryTime) {
+  kill(10, 2);
+  sees(70, 1, 2, "down");
+  sees(300, 1, 3, "up");
+  replay(301, 3, "Begin", 2);
+  replay(302, 3, "End", 2);
+  EXPECT_EQ(phase(0, journal_replay).duration(), 1s);
+}
+
+TEST_F(CaseIncidents, FenceByAPeerNeedsNoKnownFault) {
+  add(10, 3, event_type::kPowerRequested, {{"by", 1}, {"action", "off"}});
+  powers_off(11, 3);
+  add(12, 3, event_type::kPowerRequestCompleted, {{"by", 1}, {"answer", "ok"}});
+  EXPECT_EQ(phase(0, fence).duration(), 2s);
+  EXPECT_THAT(phase(0, detection).absence_reason, HasSubstr("no injected fault"));
+}
+
 TEST_F(CaseIncidents, LeavingNodesDetectNothing) {
   kill(10, 1);
   sees(15, 2, 1, "down");

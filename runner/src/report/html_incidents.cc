@@ -76,8 +76,10 @@ std::string incident_bar_svg(const CaseIncident& one, int y, double axis) {
     if (phase.earliest_end && phase.latest_end)
       bounds += rect(has_missed_bound(one, phase) ? "limits missed" : "limits", *phase.earliest_end,
                      *phase.latest_end, 1);
-    bars += which == FailoverPhase::first_operation ? rect(name_of(which), *phase.end, *phase.end, 1)
-                                                    : rect(name_of(which), *phase.begin, *phase.end, 3);
+    // The detection can overlap the fence, and is drawn behind it.
+    bars.insert(which == FailoverPhase::detection ? 0 : bars.size(),
+                which == FailoverPhase::first_operation ? rect(name_of(which), *phase.end, *phase.end, 1)
+                                                        : rect(name_of(which), *phase.begin, *phase.end, 3));
   }
   return "<title>" + escape_html(title) + "</title>" + bounds + bars;
 }
@@ -161,7 +163,7 @@ std::string run_incidents_html(const RunResult& run, const EarlierResults& earli
                        y, bars);
   }
   return out +
-         R"(</tbody></table></div><p class="soft small">The figures are medians, with their ranges. The first operation counts from the fault, and each other phase from the end of the previous one. The bars are single deaths, from the shortest to the longest, and link to their cases. A frame shows when the timeouts let a phase end.</p>)"
+         R"(</tbody></table></div><p class="soft small">The figures are medians, with their ranges. The first operation and the detection of a disk timeout count from the fault, and the other phases from the end of the previous one. The bars are single deaths, from the shortest to the longest, and link to their cases. A frame shows when the timeouts let a phase end.</p>)"
          "\n";
 }
 

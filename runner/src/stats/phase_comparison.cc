@@ -11,6 +11,27 @@ constexpr std::string_view kPhaseIntervalPrefix = "failover: ";
 constexpr double kMinPhaseSlowdownSeconds = 0.5;
 constexpr double kMinPhaseSlowdownFraction = 0.1;
 
+void add_newest_pairs(ComparedPhase& phase, const std::string& case_name,
+                      const std::array<std::vector<double>, 2>& sides) {
+  const auto& [base, tested] = sides;
+  const std::ptrdiff_t pairs = std::min(std::ssize(base), std::ssize(tested));
+  if (pairs > 0) phase.cases.push_back(case_name);
+  phase.base_seconds.insert(phase.base_seconds.end(), base.end() - pairs, base.end());
+  phase.seconds.insert(phase.seconds.end(), tested.end() - pairs, tested.end());
+}
+
+void test_for_slowdown(ComparedPhase& phase, double host_slowdown) {
+  std::vector<double> differences;
+  for (size_t i = 0; i < phase.seconds.size(); ++i)
+    differences.push_back(phase.seconds[i] - phase.base_seconds[i]);
+  if (differences.empty()) return;
+  phase.shift = estimate_paired_location_shift(differences);
+  const double base = median(phase.base_seconds);
+  phase.is_slower =
+      phase.shift.has_interval && phase.shift.confidence_interval.low - (host_slowdown - 1) * base >=
+                                      std::max(kMinPhaseSlowdownSeconds, kMinPhaseSlowdownFraction * base);
+}
+
 }  // namespace
 
 double typical_seconds(std::vector<double> seconds) {
@@ -54,27 +75,21 @@ void PhaseComparison::add(Side side, const std::string& case_name, const std::ve
           .push_back(to_seconds(*interval.measured));
 }
 
-std::vector<ComparedPhase> PhaseComparison::compare() const {
+std::vector<ComparedPhase> PhaseComparison::compare(double host_slowdown) const {
   std::vector<ComparedPhase> out;
   for (const auto& [name, cases] : seconds_by_phase_and_case_) {
-    ComparedPhase phase{name};
-    std::vector<double> differences;
+    ComparedPhase pooled{name};
+    for (const auto& [case_name, sides] : cases) add_newest_pairs(pooled, case_name, sides);
+    test_for_slowdown(pooled, host_slowdown);
+    if (!pooled.cases.empty()) out.push_back(pooled);
+    if (pooled.is_slower) continue;
+    // The other cases can hide a delay that only one of them meets.
     for (const auto& [case_name, sides] : cases) {
-      const auto& [base, tested] = sides;
-      if (!base.empty() && !tested.empty()) phase.cases.push_back(case_name);
-      for (size_t back = std::min(base.size(), tested.size()); back > 0; --back) {
-        phase.base_seconds.push_back(base[base.size() - back]);
-        phase.seconds.push_back(tested[tested.size() - back]);
-        differences.push_back(phase.seconds.back() - phase.base_seconds.back());
-      }
+      ComparedPhase single{name};
+      add_newest_pairs(single, case_name, sides);
+      test_for_slowdown(single, host_slowdown);
+      if (single.is_slower) out.push_back(std::move(single));
     }
-    if (differences.empty()) continue;
-    phase.shift = estimate_paired_location_shift(differences);
-    phase.is_slower =
-        phase.shift.has_interval &&
-        phase.shift.confidence_interval.low >=
-            std::max(kMinPhaseSlowdownSeconds, kMinPhaseSlowdownFraction * median(phase.base_seconds));
-    out.push_back(std::move(phase));
   }
   return out;
 }

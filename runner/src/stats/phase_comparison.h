@@ -41,8 +41,9 @@ class PhaseComparison {
   enum class Side { base, tested };
   /// Adds the intervals of a passed result, oldest result first. Those that are no phases are ignored.
   void add(Side side, const std::string& case_name, const std::vector<Interval>& intervals);
-  /// Pairs the newest results of each case, and returns the phases that both sides have.
-  std::vector<ComparedPhase> compare() const;
+  /// Pairs the newest results of each case, and returns the phases that both sides have, and those that
+  /// are slower in a single case. `host_slowdown` is the factor that the load of the host explains.
+  std::vector<ComparedPhase> compare(double host_slowdown = 1) const;
 
  private:
   std::map<std::string, std::map<std::string, std::array<std::vector<double>, 2>>> seconds_by_phase_and_case_;

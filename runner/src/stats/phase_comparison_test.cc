@@ -36,6 +36,18 @@ TEST(PhaseComparison, IgnoresTheLoadOfTheHostAndThePollOfO2dlm) {
   EXPECT_LE(alarms, 2);
 }
 
+TEST(PhaseComparison, OtherCasesDoNotHideADelay) {
+  PhaseComparison comparison;
+  for (int i = 0; i < 24; ++i) {
+    const auto replay = [](Duration took) { return make_interval("failover: journal replay", took, {}, {}); };
+    comparison.add(PhaseComparison::Side::base, std::to_string(i % 4), {replay(1s)});
+    comparison.add(PhaseComparison::Side::tested, std::to_string(i % 4), {replay(i % 4 == 2 ? 3s : 1s)});
+  }
+  EXPECT_TRUE(comparison.compare().back().is_slower);
+  EXPECT_EQ(comparison.compare().back().cases, std::vector<std::string>{"2"});
+  EXPECT_FALSE(comparison.compare(3).back().is_slower) << "the host is three times as slow";
+}
+
 TEST(PhaseComparison, TypicalTimeWasMeasured) {
   EXPECT_EQ(typical_seconds({99, 61, 98, 60}), 61);
 }

@@ -16,7 +16,6 @@
 #include "caseapi/settings.h"
 #include "cluster/node_requirements.h"
 #include "judge/audit.h"
-#include "judge/case_incidents.h"
 #include "judge/case_skip.h"
 #include "judge/clock_lag.h"
 #include "judge/failure_signature.h"
@@ -386,9 +385,6 @@ void CaseAttempt::decide_verdict(const CaseSpec& spec, const fs::path& case_dir,
   lab_.events().add(0, event_type::kCaseEnded,
                     {{"case", spec.suite + "." + spec.name}, {"verdict", name_of(result.verdict)}});
   try {
-    result.incidents =
-        find_incidents(context.timeline([](const Event& event) { return !event.is(event_type::kHeartbeat); }),
-                       result.started, &context.topology);
     if (result.verdict == Verdict::fail)
       write_message_chart(case_dir, result, context.timeline([](const Event& event) {
         return event.node != 0 && !event.is(event_type::kConsoleLine);

@@ -164,6 +164,6 @@ std::vector<NightlyKernelReport> group_kernel_reports(
 
 /// Compares the failover phases of all cases together with the last earlier results of these cases.
 std::vector<DurationChange> find_slower_phases(const std::vector<StoredCase>& tonight,
-                                               const std::vector<StoredCase>& earlier);
+                                               const std::vector<StoredCase>& earlier, double host_slowdown);
 
 }  // namespace o2lab

@@ -246,7 +246,8 @@ DurationChanges find_duration_changes(const std::vector<StoredCase>& tonight,
         !was_reported_before(host_slowdowns, key, series, out.confidence_level_per_interval, slower);
     (slower ? out.slower : out.faster).push_back(std::move(found));
   }
-  for (DurationChange& phase : find_slower_phases(tonight, earlier)) {
+  const double host_slowdown = std::exp(std::max(out.overall.shift.median, 0.0));
+  for (DurationChange& phase : find_slower_phases(tonight, earlier, host_slowdown)) {
     std::erase_if(out.slower, [&](const DurationChange& one) {
       return one.key == phase.key && one.interval_name == phase.interval_name;
     });

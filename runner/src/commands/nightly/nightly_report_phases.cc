@@ -22,7 +22,7 @@ struct PhaseResults {
 }  // namespace
 
 std::vector<DurationChange> find_slower_phases(const std::vector<StoredCase>& tonight,
-                                               const std::vector<StoredCase>& earlier) {
+                                               const std::vector<StoredCase>& earlier, double host_slowdown) {
   std::map<PhaseSetting, PhaseResults> settings;
   for (const bool is_tonight : {false, true})
     for (const StoredCase& one : is_tonight ? tonight : earlier) {
@@ -34,7 +34,7 @@ std::vector<DurationChange> find_slower_phases(const std::vector<StoredCase>& to
     }
   std::vector<DurationChange> out;
   for (const auto& [setting, results] : settings)
-    for (const ComparedPhase& phase : results.comparison.compare()) {
+    for (const ComparedPhase& phase : results.comparison.compare(host_slowdown)) {
       if (!phase.is_slower) continue;
       const StoredCase& before = *results.last_earlier.at(phase.cases.front());
       const StoredCase& now = *results.last_tonight.at(phase.cases.front());

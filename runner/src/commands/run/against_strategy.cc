@@ -60,9 +60,11 @@ std::vector<std::string> phase_lines(const std::vector<ComparedPhase>& phases, c
   std::vector<std::string> out;
   for (const ComparedPhase& phase : phases)
     if (phase.is_slower)
-      out.push_back(fmt::format("{} is slower on {}: {:.2f} s instead of {:.2f} s, in {} pairs of runs",
-                                phase.name, kernel, typical_seconds(phase.seconds),
-                                typical_seconds(phase.base_seconds), phase.seconds.size()));
+      out.push_back(fmt::format(
+          "{} is slower on {}: {:.2f} s instead of {:.2f} s, in {} pairs of runs of {}", phase.name, kernel,
+          typical_seconds(phase.seconds), typical_seconds(phase.base_seconds), phase.seconds.size(),
+          phase.cases.size() == 1 ? phase.cases.front()
+                                  : format_count_with_noun(phase.cases.size(), "case")));
   const auto undecided =
       std::ranges::count_if(phases, [](const ComparedPhase& phase) { return !phase.shift.has_interval; });
   if (undecided > 0)
