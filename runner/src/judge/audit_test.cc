@@ -119,6 +119,22 @@ TEST_F(AuditFsck, UnreadableJournalDoesNotCountAsClean) {
   EXPECT_THAT(found(read_journals), testing::HasSubstr("lists no journal"));
 }
 
+TEST_F(AuditFsck, ToolThatCannotReadItsCommandsIsAnErrorOfTheHost) {
+  write_file(dir_.path() / "debugfs.ocfs2",
+             "#!/bin/bash\nexec " + find_program("debugfs.ocfs2").native() + " \"${@/stdin/absent}\"\n",
+             0755);
+  const std::string path = std::getenv("PATH");
+  ::setenv("PATH", (dir_.path().native() + ":" + path).c_str(), 1);
+  try {
+    dirty_journals(disk_.path());
+    ADD_FAILURE() << "no error";
+  } catch (const Error& error) {
+    EXPECT_EQ(error.kind(), ErrorKind::infra);
+    EXPECT_THAT(error.what(), testing::HasSubstr("No such file or directory '/dev/absent'"));
+  }
+  ::setenv("PATH", path.c_str(), 1);
+}
+
 TEST_F(AuditFsck, AcceptsSmallBlocksButFindsTheirDamage) {
   const ProgramResult made = run_program(
       {"sh", "-c", "echo y | mkfs.ocfs2 -q -F -b 1024 -C 4096 -N 2 -M local \"$0\"", disk_.path().native()},
