@@ -6,6 +6,7 @@
 
 #include "base/error.h"
 #include "base/event_file.h"
+#include "base/real_date.h"
 
 namespace o2lab {
 
@@ -15,7 +16,7 @@ EventLog::EventLog(const fs::path& file) : file_(std::fopen(file.c_str(), "ae"),
 }
 
 void EventLog::add(const Event& event) {
-  const std::string text = format_event(event, wall_offset_ns());
+  const std::string text = format_event(event, current_wall_offset_ns());
   {
     const std::lock_guard lock(mutex_);
     if (file_) {
@@ -47,7 +48,8 @@ std::string EventLog::write_error() const {
 
 void write_events(const fs::path& file, const std::vector<Event>& events) {
   std::string text;
-  for (const Event& event : events) text += format_event(event, wall_offset_ns());
+  const int64_t wall_offset = current_wall_offset_ns();
+  for (const Event& event : events) text += format_event(event, wall_offset);
   write_file(file, text);
 }
 

@@ -225,8 +225,7 @@ void Switch::filter_and_route(size_t in, Frame frame, TimePoint now) {
     route(in, *replacement, now);
     send_queued_frames(from);  // the queue only refers to the bytes
   }
-  if (capture_)
-    capture_->add_frame(from.capture_interface, to_ns(now) + wall_offset_ns(), frame, kStoppedFrameComment);
+  if (capture_) capture_->add_frame(from.capture_interface, to_ns(now), frame, kStoppedFrameComment);
 }
 
 void Switch::route(size_t in, Frame frame, TimePoint now) {
@@ -239,7 +238,7 @@ void Switch::route(size_t in, Frame frame, TimePoint now) {
     for (size_t to = 0; to < ports_.size(); ++to)
       if (to != in) forward_to_port(in, to, frame, now, comment);
   }
-  if (capture_) capture_->add_frame(from.capture_interface, to_ns(now) + wall_offset_ns(), frame, comment);
+  if (capture_) capture_->add_frame(from.capture_interface, to_ns(now), frame, comment);
 }
 
 void Switch::send(Link& link, size_t to, std::span<const Frame> frames) {

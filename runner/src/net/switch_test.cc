@@ -183,7 +183,7 @@ TEST_F(ThreeNodes, RestartedQemuReconnectsToTheSamePort) {
 
 TEST_F(ThreeNodes, CaptureHasEveryFrameOnceAndMarksDroppedOnes) {
   const fs::path file = fs::path(testing::TempDir()) / fmt::format("o2lab-switch-{}.pcapng", ::getpid());
-  const int64_t before = to_ns(Clock::now()) + wall_offset_ns();
+  const int64_t before = to_ns(Clock::now());
   switch_.start_capture(file);
   introduce();
   switch_.set_policy(1, 2, {.drop = true});
@@ -198,7 +198,7 @@ TEST_F(ThreeNodes, CaptureHasEveryFrameOnceAndMarksDroppedOnes) {
   expect_next_is_from(one_, 1, two_, 2);
   switch_.add_port(4);
   switch_.stop_capture();
-  const int64_t after = to_ns(Clock::now()) + wall_offset_ns();
+  const int64_t after = to_ns(Clock::now());
 
   const Capture capture = read_capture(file);
   fs::remove(file);

@@ -198,13 +198,20 @@ void EventIndex::write(const fs::path& file, int64_t wall_offset) const {
     Cursor next = cursors.top();
     cursors.pop();
     read_line(*next.at, line);
+    const std::optional<RawEventLine> head = split_event_line(line);
     // A guest_clock event also has timestamps in its fields, so it must be parsed completely.
-    if (const auto head = next.at->type == Type::guest_clock ? std::nullopt : split_event_line(line)) {
+    if (head && next.at->type != Type::guest_clock) {
       append_retimed_event(text, *head, next.at->ns, next.lab);
     } else {
       std::vector<Event> parsed;
       append_parsed_event(parsed, next.lab, *next.at);
-      for (const Event& event : parsed) text += format_event(event, wall_offset);
+      for (const Event& event : parsed) {
+        std::string rewritten = format_event(event, wall_offset);
+        // The real date of an event cannot be computed from its lab time.
+        if (const auto parts = head ? split_event_line(rewritten) : std::nullopt)
+          rewritten.replace(rewritten.find(parts->wall), parts->wall.size(), head->wall);
+        text += rewritten;
+      }
     }
     if (text.size() >= kEventIoChunkBytes) writer.write(std::exchange(text, {}));
     if (++next.at != next.end) cursors.push(next);

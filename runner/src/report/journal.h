@@ -82,6 +82,7 @@ class Journal {
   /// Records in the journal that the run has finished. The caller writes the run's reports afterwards.
   void mark_run_finished();
 
+  const fs::path& run_dir() const { return run_dir_; }
   const RunRequest& request() const { return request_; }
   /// Returns the run with the results recorded so far. All timestamps use the monotonic clock of the run's
   /// first start. If a trial without a verdict was repeated after a resume, only the later result is

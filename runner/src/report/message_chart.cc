@@ -32,9 +32,9 @@ std::vector<CapturedMessage> read_messages_near(const fs::path& capture, TimePoi
   MessageDecoder decoder;
   std::deque<CapturedMessage> all;
   size_t later = 0;
-  read_pcapng(capture, [&](int64_t wall_ns, Frame frame, std::string_view comment) {
+  read_pcapng(capture, [&](int64_t lab_ns, Frame frame, std::string_view comment) {
     if (later > kMaxMessagesOnEachSide) return;
-    const TimePoint at = from_ns(wall_ns - wall_offset_ns());
+    const TimePoint at = from_ns(lab_ns);
     for (ClusterMessage& message : decoder.add_frame(frame)) {
       all.push_back({at, std::move(message), comment == kStoppedFrameComment});
       if (at > center)

@@ -17,7 +17,7 @@ TEST(MessageChart, FoldsRepliesAndRepeatsAndMarksTheLostMessage) {
   {
     PcapngWriter capture(dir.path() / "network.pcapng");
     const auto add = [&](Duration at, Frame frame, const char* comment = "") {
-      capture.add_frame(0, at.count() + wall_offset_ns(), frame, comment);
+      capture.add_frame(0, at.count(), frame, comment);
     };
     add(1s, frame_between(1, 2, 0, finalize_packet(1)));
     add(1s, frame_between(2, 1, 0, o2net_packet(518, "", 0, 0x56)));

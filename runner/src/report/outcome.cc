@@ -2,6 +2,7 @@
 #include "report/outcome.h"
 
 #include <fmt/format.h>
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <set>
@@ -89,6 +90,11 @@ RunResult run_from_journal(const Journal& journal) {
   const RunCompletionOptions options = parse_completion_options(journal.request());
   for (const CaseResult& one : run.cases)
     run.duration = std::max<Duration>(run.duration, one.ended - run.started);
+  // The cases end in lab time, which may be far ahead of the moment at which they were recorded.
+  if (struct stat file{}; ::stat((journal.run_dir() / Journal::kFileName).c_str(), &file) == 0) {
+    const Duration written = file.st_mtim.tv_sec * 1s + Duration(file.st_mtim.tv_nsec - run.wall_offset);
+    run.duration = std::clamp(written - run.started.time_since_epoch(), Duration::zero(), run.duration);
+  }
   if (options.round_count_depends_on_results()) run.statistics["sampling"] = "outcome";
   if (options.rate_estimation) {
     RateEstimator question(*options.rate_estimation);

@@ -65,6 +65,15 @@ class Outcome : public testing::Test {
   Journal progress_;
 };
 
+TEST_F(Outcome, KilledRunDoesNotEndInTheFuture) {
+  begin({"run"});
+  CaseResult fast_forwarded;
+  fast_forwarded.ended = Clock::now() + 1h;
+  progress_.add(fast_forwarded);
+  const RunResult run = read_run(dir_);
+  EXPECT_LT(std::chrono::abs(run.started + run.duration - Clock::now()), 1min);
+}
+
 TEST_F(Outcome, FinishedRunPasses) {
   begin({"run", "--repeat", "2"});
   add(Verdict::pass, kSeed);

@@ -5,6 +5,7 @@
 #include <mutex>
 
 #include "base/count_text.h"
+#include "base/real_date.h"
 #include "base/strings.h"
 #include "stack/checkpoint_cleanup.h"
 #include "stack/checkpoint_key.h"
@@ -243,7 +244,7 @@ void CheckpointBuilder::fail_if_kernel_reported() const {
 }
 
 void CheckpointBuilder::complete(CheckpointStore::Writer& writer, nlohmann::json info, TimePoint begun) {
-  info["made"] = wall_time(Clock::now());
+  info["made"] = real_date_now();
   info["seconds"] = to_seconds(Clock::now() - begun);
   writer.complete(info);
   lab_.events().add(

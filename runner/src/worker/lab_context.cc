@@ -6,6 +6,7 @@
 #include <random>
 
 #include "base/paths.h"
+#include "base/real_date.h"
 #include "base/timeout_error.h"
 #include "caseapi/case_stacks.h"
 #include "caseapi/topology_file.h"
@@ -49,7 +50,7 @@ FailureClass failure_class_of_error(const Error& error) {
 
 std::string new_run_id() {
   std::random_device random;
-  const std::string stamp = wall_time(Clock::now());  // 2026-11-22T15:50:03.123456Z
+  const std::string stamp = real_date_now();  // 2026-11-22T15:50:03.123456Z
   return fmt::format("{}{}{}T{}{}{}Z-{:04x}", stamp.substr(0, 4), stamp.substr(5, 2), stamp.substr(8, 2),
                      stamp.substr(11, 2), stamp.substr(14, 2), stamp.substr(17, 2), random() & 0xffff);
 }

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "base/process.h"
+#include "base/real_date.h"
 #include "judge/death.h"
 #include "kernel/kernel_ref.h"
 #include "report/setup_text.h"
@@ -128,7 +129,7 @@ void LiveCluster::publish(const CaseSpec& spec, bool kept) {
   record.id = lab_.id();
   record.pid = ::getpid();
   record.start_time = process_start_ticks(record.pid);
-  record.started_wall_time = wall_time(Clock::now());
+  record.started_wall_time = real_date_now();
   record.activity = spec.manual ? "up " + spec.name : "run " + spec.suite + "." + spec.name;
   const ClusterPlan& plan = cluster_->plan();
   record.kernel = kernel_label(plan.kernel->flavour, describe(*plan.kernel, plan.kernels));
