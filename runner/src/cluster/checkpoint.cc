@@ -15,6 +15,7 @@
 
 #include "base/archive.h"
 #include "base/error.h"
+#include "base/log_event_types.h"
 #include "base/valid_text.h"
 
 namespace o2lab {
@@ -60,7 +61,7 @@ nlohmann::json events_to_replay(const std::vector<Event>& timeline) {
   for (const Event& event : timeline) {
     // Drop the guest timestamps, because they do not apply to the run that restores the node.
     if (event.source != event_source::kTrace || !event.fields.contains("guest_s") ||
-        event.is(event_type::kHeartbeat))
+        event.is(event_type::kHeartbeat) || event.is(event_type::kSyslogLine))
       continue;
     nlohmann::json fields = event.fields;
     fields.erase("guest_s");

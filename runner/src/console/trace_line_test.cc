@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include "console/syslog_line.h"
+
 namespace o2lab {
 namespace trace_line_test {
 
@@ -28,6 +30,16 @@ TEST(TraceLine, RejectsOtherLines) {
   EXPECT_FALSE(parse_trace_line("CPU:0 [LOST 12 EVENTS]"));
   EXPECT_FALSE(parse_trace_line(""));
   EXPECT_FALSE(parse_trace_line("# tracer: nop"));
+}
+
+TEST(SyslogLine, IsDistinguishedFromOtherMarkers) {
+  const std::string prefix = "  busybox-97  [000] .....  12.345678: tracing_mark_write: ";
+  EXPECT_EQ(parse_syslog_line(prefix + "Jan  2 03:04:05 corosync[99]:   [QUORUM] Members[2]: 1 2"),
+            (SyslogLine{"corosync", "[QUORUM] Members[2]: 1 2"}));
+  EXPECT_EQ(parse_syslog_line(prefix + "Jan 12 03:04:05 no tag: here"),
+            (SyslogLine{"syslog", "no tag: here"}));
+  EXPECT_FALSE(parse_syslog_line(prefix + "volume_device=sda volume=0"));
+  EXPECT_FALSE(parse_syslog_line(prefix + "order=1"));
 }
 
 }  // namespace trace_line_test

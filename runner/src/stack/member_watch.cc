@@ -12,6 +12,7 @@ namespace o2lab {
 namespace {
 
 constexpr const char* kWatchLogFile = "/var/log/o2member.log";
+constexpr const char* kWatchLogPipe = "/run/o2member.pipe";
 constexpr const char* kWatchPidFile = "/run/o2member.pid";
 
 }  // namespace
@@ -60,8 +61,11 @@ std::string MemberWatch::options(const Node& node) const {
 }
 
 void MemberWatch::start_again(Node& node) {
-  node.sh(fmt::format("setsid o2member watch {} </dev/null >>{} 2>&1 & echo $! >{}", options(node),
-                      kWatchLogFile, kWatchPidFile));
+  // A named pipe leaves the PID of o2member in $!. The copy to syslog is for the log of the case.
+  node.sh(fmt::format(
+      "rm -f {3}; mkfifo {3}; setsid sh -c 'tee -a {1} <{3} | busybox logger -t o2member' </dev/null >/dev/null 2>&1 &\n"
+      "setsid o2member watch {0} </dev/null >{3} 2>&1 & echo $! >{2}",
+      options(node), kWatchLogFile, kWatchPidFile, kWatchLogPipe));
 }
 
 void MemberWatch::leave(Node& node) {

@@ -3,6 +3,7 @@
 // pacemaker.h.
 #include <fmt/format.h>
 
+#include "console/syslog_line.h"
 #include "stack/o2cb_script.h"
 #include "stack/pacemaker.h"
 
@@ -16,7 +17,7 @@ std::string corosync(const Topology& topology, int nodes, Duration token) {
   std::string text = fmt::format(
       "totem {{\n  version: 2\n  cluster_name: {}\n  transport: knet\n  token: {}\n}}\n"
       "quorum {{\n  provider: corosync_votequorum\n{}}}\n"
-      "logging {{\n  to_stderr: no\n  to_syslog: no\n  to_logfile: yes\n"
+      "logging {{\n  to_stderr: no\n  to_syslog: yes\n  to_logfile: yes\n"
       "  logfile: /var/log/corosync/corosync.log\n}}\n"
       "nodelist {{\n",
       topology.cluster, token / 1ms, nodes == 2 ? "  two_node: 1\n" : "");
@@ -27,7 +28,8 @@ std::string corosync(const Topology& topology, int nodes, Duration token) {
 }
 
 std::string start_corosync(const Topology& topology, int nodes, Duration token) {
-  return "set -e\nmkdir -p /etc/corosync /var/lib/corosync /var/log/corosync\n" +
+  return std::string(kStartSyslogScript) +
+         "set -e\nmkdir -p /etc/corosync /var/lib/corosync /var/log/corosync\n" +
          write_file_command("/etc/corosync/corosync.conf", corosync(topology, nodes, token)) + "corosync\n";
 }
 
