@@ -11,6 +11,7 @@
 #include "base/pattern.h"
 #include "base/strings.h"
 #include "base/valid_text.h"
+#include "judge/headline.h"
 #include "judge/older_results.h"
 
 namespace o2lab {
@@ -164,14 +165,16 @@ std::string text_without_step_suffix(const Finding& finding) {
 
 std::string summary_of(const Finding& finding) {
   const bool has_title = finding.kind == FindingKind::kernel_report && !finding.seen.empty();
-  return to_truncated_line(has_title ? finding.seen : text_without_step_suffix(finding), 400);
+  const std::string text = has_title ? finding.seen : text_without_step_suffix(finding);
+  return to_truncated_line(assertion_as_line(text).value_or(text), 400);
 }
 
 std::string main_failure_of(const CaseResult& result) {
   const std::vector<Finding> failures = failures_of(result);
   if (failures.empty()) return result.reason();
-  return summary_of(
-      *std::ranges::max_element(failures, {}, [](const Finding& one) { return severity_of(one.kind); }));
+  const Finding& main =
+      *std::ranges::max_element(failures, {}, [](const Finding& one) { return severity_of(one.kind); });
+  return headline_from_evidence(result, main).value_or(summary_of(main));
 }
 
 void to_json(nlohmann::json& out, const FindingId& id) {

@@ -9,6 +9,7 @@
 #include <ctime>
 
 #include "base/count_text.h"
+#include "judge/headline.h"
 #include "judge/setup_failure.h"
 #include "stack/stack.h"
 
@@ -148,8 +149,7 @@ const char* CaseResult::label() const {
 
 std::string CaseResult::reason() const {
   if (messages.empty()) return name_of(failure);
-  const std::string& text = messages.front().text;
-  const std::string first = text.substr(0, text.find('\n'));
+  const std::string first = headline_of(*this, messages.front());
   return failure == FailureClass::none ? first : fmt::format("{}: {}", label(), first);
 }
 

@@ -8,6 +8,7 @@
 
 #include "judge/fence_audit.h"
 #include "judge/finding_id.h"
+#include "judge/headline.h"
 #include "report/case_bounds.h"
 #include "report/event_display.h"
 #include "report/text.h"
@@ -156,7 +157,7 @@ std::optional<CaseSummaryEntry> first_problem(const CaseResult& result, const st
     if (e.is(event_type::kNodeStateSaved))
       at = std::min(at, e.at - std::chrono::duration_cast<Duration>(
                                    std::chrono::duration<double>(e.fields.value("seconds", 0.0))));
-  return CaseSummaryEntry{at, to_truncated_line(findings.front().text, 300)};
+  return CaseSummaryEntry{at, to_truncated_line(headline_of(result, findings.front()), kMaxHeadlineBytes)};
 }
 
 std::vector<KeyEvent> key_events(const CaseResult& result, const std::vector<Event>& events) {

@@ -5,12 +5,11 @@
 
 #include <algorithm>
 #include <map>
-#include <set>
-#include <utility>
 
-#include "base/strings.h"
-#include "judge/failure_signature.h"
+#include "judge/headline.h"
 #include "judge/setup_failure.h"
+#include "report/case_log.h"
+#include "report/failure_details.h"
 #include "report/incident_groups.h"
 #include "report/known_bug_text.h"
 #include "report/legs.h"
@@ -49,14 +48,10 @@ class SummaryPrinter {
   bool color_;
 };
 
-/// Returns the kernel log of the node with the first kernel report, or the directory of the case if there is
-/// no kernel report.
+/// Returns the log of the case, or its directory if it has no log.
 std::string first_path_to_inspect(const CaseResult& c, const fs::path& run_dir) {
-  if (!c.kernel_reports.empty()) {
-    const std::string dmesg = fmt::format("node{}.dmesg", c.kernel_reports.front().node);
-    for (const Artefact& a : c.artefacts)
-      if (a.path.ends_with(dmesg)) return (run_dir / a.path).native();
-  }
+  for (const Artefact& file : c.artefacts)
+    if (fs::path(file.path).filename() == kCaseLogFileName) return (run_dir / file.path).native();
   return (run_dir / c.folder()).native() + "/";
 }
 
@@ -73,33 +68,9 @@ void add_slowest_cases(SummaryPrinter& out, const std::vector<CaseResult>& cases
              fmt::format("{:>7}  {}", human(order[i]->waited()), display_name(*order[i])));
 }
 
-/// Prints a failure message from its second line on. These lines hold the values that a GoogleTest assertion
-/// compared, and any text that the case added to the assertion.
-void add_message_details(SummaryPrinter& out, const std::string& message) {
-  constexpr size_t kMaxLines = 6;
-  const std::vector<std::string> lines = split_lines(message);
-  for (size_t i = 1; i < lines.size(); ++i) {
-    const size_t left_out = lines.size() > kMaxLines + 1 ? lines.size() - kMaxLines - 1 : 0;
-    if (left_out > 0 && i == kMaxLines / 2 + 1) {
-      out.line("", "...");
-      i += left_out;
-    }
-    out.line("", to_truncated_line(lines[i], 160));
-  }
-}
-
-/// Prints the start of a kernel report, because CI systems often do not keep the files of a run.
-void add_kernel_report(SummaryPrinter& out, const CaseKernelReport& report) {
-  constexpr size_t kMaxLines = 40;
-  const std::vector<std::string> lines = split_lines(report.text);
-  for (size_t i = 0; i < std::min(lines.size(), kMaxLines); ++i)
-    out.line("", "| " + to_truncated_line(lines[i], 160));
-  if (lines.size() > kMaxLines) out.line("", "...");
-}
-
 void add_failures(SummaryPrinter& out, const RunResult& run, const fs::path& run_dir) {
   constexpr int kMaxPerCase = 3, kMaxTests = 20;
-  bool report_shown = false;
+  FailureDetails details;
   std::map<std::string, int> times_shown;
   int tests = 0;
   for (const CaseResult& c : run.cases) {
@@ -107,28 +78,14 @@ void add_failures(SummaryPrinter& out, const RunResult& run, const fs::path& run
     if (is_external_suite_test(c)) {
       if (++tests > kMaxTests) continue;
       out.error_line("failed", display_name_with_kernel(c, run));
-      out.line("", to_truncated_line(c.messages.front().text, 160));
+      out.line("", to_truncated_line(c.messages.front().text, 400));
       continue;
     }
     if (++times_shown[display_name_with_kernel(c, run)] > kMaxPerCase) continue;
     out.error_line(c.verdict == Verdict::error ? "error" : "failed", display_name_with_kernel(c, run));
-    if (const std::string reason = to_truncated_line(c.reason(), is_setup_failure(c) ? 500 : 160);
-        !reason.empty())
+    if (const std::string reason = to_truncated_line(c.reason(), kMaxHeadlineBytes); !reason.empty())
       out.line("", reason);
-    if (!c.messages.empty() &&
-        (c.failure == FailureClass::expectation || c.messages.front().failure == FailureClass::expectation ||
-         c.messages.front().kind == FindingKind::setup))
-      add_message_details(out, c.messages.front().text);
-    if (!c.messages.empty() && !c.messages.front().place().empty())
-      out.line("", "at " + c.messages.front().place());
-    std::set<std::string> labels{c.label()};
-    for (const Finding& later : c.messages)
-      if (later.failure != FailureClass::none && labels.insert(c.label(later)).second)
-        out.line("", to_truncated_line(fmt::format("then {}: {}", c.label(later), later.text), 160));
-    if (const std::string title = syzbot_title_of(c); !title.empty())
-      out.line("", "syzbot's title: " + to_truncated_line(title, 160));
-    if (c.failure == FailureClass::kernel && !c.kernel_reports.empty() && !std::exchange(report_shown, true))
-      add_kernel_report(out, c.kernel_reports.front());
+    for (const std::string& line : details.lines_of(c)) out.line("", line);
     out.line("", "see " + first_path_to_inspect(c, run_dir));
     for (const Artefact& file : c.artefacts) {
       if (file.path.ends_with("/sequence.sh"))

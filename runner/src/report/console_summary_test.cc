@@ -120,5 +120,11 @@ TEST(ConsoleSummary, UsesColourOnlyWhenEnabled) {
               HasSubstr("\x1b[1;31m2 passed, 3 failed, 1 skipped\x1b[0m\n"));
 }
 
+TEST(ConsoleSummary, KeepsTheReasonAtTheEndOfALongMessage) {
+  const RunResult run =
+      run_with_failure(FailureClass::expectation, std::string(400, 'x') + ": Device or resource busy");
+  EXPECT_THAT(console_summary(run, "r"), HasSubstr(": Device or resource busy\n"));
+}
+
 }  // namespace console_summary_test
 }  // namespace o2lab

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <unordered_map>
 
+#include "base/log_event_types.h"
 #include "base/strings.h"
 #include "base/valid_text.h"
 #include "report/text.h"
@@ -94,6 +95,8 @@ constexpr EventDisplayRule kRules[] = {
     {event_type::kAudit, "", TimelineSymbol::bad, "audit {name}: {findings}"},
     {event_type::kCaseStarted, "", TimelineSymbol::hidden, ""},
     {event_type::kCaseBodyStarted, "", TimelineSymbol::step, "cluster is ready, the case begins"},
+    {event_type::kFailedCommandOutput, "", TimelineSymbol::hidden, ""},
+    {event_type::kAuditsStarted, "", TimelineSymbol::step, "the lab's audits and clean-up begin"},
     {event_type::kCaseEnded, "", TimelineSymbol::step, "case ended: {verdict}"},
     {event_type::kIntervalMeasured, "ok=false", TimelineSymbol::bad, "{name}: {seconds} s, out of bounds"},
     {event_type::kIntervalMeasured, "", TimelineSymbol::good, "{name}: {seconds} s"},

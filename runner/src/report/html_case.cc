@@ -8,7 +8,9 @@
 
 #include "base/strings.h"
 #include "judge/finding_id.h"
+#include "judge/headline.h"
 #include "report/case_bounds.h"
+#include "report/case_log.h"
 #include "report/case_summary.h"
 #include "report/html_incidents.h"
 #include "report/html_timeline.h"
@@ -22,7 +24,6 @@ namespace o2lab {
 namespace {
 
 constexpr size_t kMaxKernelReportLinesShown = 120;
-constexpr size_t kMaxConsoleLinesShown = 40;
 constexpr size_t kMaxCaseActionsShown = 14;
 constexpr size_t kMaxMissedBoundsShown = 2;
 
@@ -65,10 +66,13 @@ std::string failure_html(const CaseResult& c, const std::vector<Event>& events, 
   const std::optional<CaseSummaryEntry> problem = first_problem(c, events);
   if (!problem) return "";
   std::string out = "<dl class=\"story\">";
-  if (!c.messages.empty())
-    if (const std::string verdict = to_truncated_line(text_without_step_suffix(c.messages.front()), 300);
-        !contains(to_truncated_line(problem->text, 300), verdict))
+  if (!c.messages.empty()) {
+    Finding first = c.messages.front();
+    first.text = text_without_step_suffix(first);
+    if (const std::string verdict = to_truncated_line(headline_of(c, first), kMaxHeadlineBytes);
+        !contains(problem->text, verdict))
       out += "<dt>Verdict</dt><dd>" + escape_html(strip_terminal_escapes(verdict)) + "</dd>";
+  }
   out +=
       fmt::format("<dt class=\"late\">First problem</dt><dd><b>{}</b> {}{}</dd>", origin.text(problem->at),
                   escape_html(problem->text), console_link(c, extras, problem->node, problem->console_line));
@@ -91,7 +95,7 @@ std::string case_summary_html(const CaseResult& c, const std::vector<Event>& eve
       out += fmt::format("<span class=\"at\">{}</span> {}<br>", origin.text(actions[i].at),
                          escape_html(actions[i].text));
     if (actions.size() > kMaxCaseActionsShown)
-      out += fmt::format("<span class=\"soft\">and {} more, in the timeline</span>",
+      out += fmt::format("<span class=\"soft\">and {} more, in the log</span>",
                          actions.size() - kMaxCaseActionsShown);
     out += "</dd>";
   }
@@ -154,10 +158,13 @@ std::string messages_html(const CaseResult& c) {
 std::string case_kernel_reports_html(const CaseResult& c, const TimeOrigin& origin,
                                      const ReportExtras& extras) {
   if (c.kernel_reports.empty()) return "";
-  const CaseKernelReport& first = c.kernel_reports.front();
+  const CaseKernelReport* failing = failing_report_of(c);
+  const CaseKernelReport& first = failing != nullptr ? *failing : c.kernel_reports.front();
   std::string out =
-      fmt::format("<h3>First kernel report: node{}, {}, {}{}</h3>", first.node, escape_html(first.kind),
-                  origin.text(first.at, 3), console_link(c, extras, first.node, first_line(first)));
+      fmt::format("<h3>{}: node{}, {}, {}{}</h3>",
+                  failing != nullptr ? "The kernel report that failed the case" : "First kernel report",
+                  first.node, escape_html(first.kind), origin.text(first.at, 3),
+                  console_link(c, extras, first.node, first_line(first)));
   const std::string text = strip_terminal_escapes(first.text.empty() ? first.title : first.text);
   const std::string shown = head(text, kMaxKernelReportLinesShown);
   out += "<pre>" + escape_html(shown) + "</pre>\n";
@@ -166,9 +173,10 @@ std::string case_kernel_reports_html(const CaseResult& c, const TimeOrigin& orig
   if (c.kernel_reports.size() > 1) {
     out += fmt::format("<details><summary class=\"soft\">{} more kernel reports</summary><ul>",
                        c.kernel_reports.size() - 1);
-    for (size_t i = 1; i < c.kernel_reports.size(); ++i)
-      out += fmt::format("<li>node{}, {}: {}</li>", c.kernel_reports[i].node,
-                         origin.text(c.kernel_reports[i].at, 3), escape_html(c.kernel_reports[i].title));
+    for (const CaseKernelReport& other : c.kernel_reports)
+      if (&other != &first)
+        out += fmt::format("<li>node{}, {}: {}</li>", other.node, origin.text(other.at, 3),
+                           escape_html(other.title));
     out += "</ul></details>\n";
   }
   return out;
@@ -179,13 +187,6 @@ std::string case_message_chart_html(const CaseResult& c, const TimeOrigin& origi
   const auto consoles = extras.console_log_paths.find(c.folder());
   if (consoles == extras.console_log_paths.end() || consoles->second.empty()) return "";
   return message_chart_html(consoles->second.begin()->second.parent_path(), c, origin);
-}
-
-std::string console_tail_html(const CaseResult& c) {
-  if (!c.failed() || c.console_tail.empty()) return "";
-  return R"(<details><summary class="soft">Last console lines</summary><pre>)" +
-         escape_html(tail(strip_terminal_escapes(c.console_tail), kMaxConsoleLinesShown)) +
-         "</pre></details>\n";
 }
 
 std::string artefact_links_html(const CaseResult& c) {
@@ -235,13 +236,13 @@ std::string case_html(const CaseResult& c, const CaseHeading& heading, const std
     out += fmt::format("<span class=\"tag\">{}</span>", c.label());
   out += fmt::format("<span class=\"soft num\">{}</span></summary>\n",
                      c.verdict == Verdict::skip ? "" : human(c.duration()));
-  const std::string timeline = timeline_html(c, events, origin, extras);
+  const std::string timeline = timeline_html(c, events, origin, extras) + case_log_html(c, events);
   const std::string summary = case_summary_html(c, events, origin) + messages_html(c);
   out += c.failed() ? failure_html(c, events, origin, extras) + timeline + summary : summary + timeline;
   out += case_incidents_html(c, origin);
   out += case_message_chart_html(c, origin, extras);
   out += case_kernel_reports_html(c, origin, extras) + intervals_html(c.intervals) + audits_html(c.audits) +
-         console_tail_html(c) + artefact_links_html(c);
+         artefact_links_html(c);
   return out + "</details>\n";
 }
 

@@ -99,7 +99,7 @@ std::string failure_list_html(const RunResult& run, const CaseLabels& labels,
     out += fmt::format("<li><a href=\"{}\">{}</a>{} <span class=\"reason\">{}</span></li>\n",
                        sections.link_to(*first), escape_html(labels.name(*first)),
                        count > 1 ? fmt::format(" ({} times)", count) : "",
-                       escape_html(to_truncated_line(strip_terminal_escapes(main_failure_of(*first)), 160)));
+                       escape_html(to_truncated_line(strip_terminal_escapes(main_failure_of(*first)), 400)));
   }
   return out + (failures.size() > kMaxFailuresListedOpenly ? "</ul></details>" : "</ul>");
 }

@@ -16,6 +16,8 @@ p { margin: 6px 0; } .soft { color: var(--soft); } .small { font-size: 13px; } .
 pre, code { font: 13px/1.45 ui-monospace, "DejaVu Sans Mono", monospace; }
 pre { margin: 0; padding: 10px 12px; background: var(--code); border: 1px solid var(--line); border-radius: 6px;
   white-space: pre-wrap; overflow-wrap: anywhere; tab-size: 8; }
+pre.log { font-size: 12px; } pre.log > * { display: block; padding-left: min(21ch, 12vw); text-indent: max(-21ch, -12vw); }
+pre.log mark { color: var(--bad); background: var(--bad-soft); font-weight: 600; } pre.log + dl.story { margin-top: 14px; }
 header { padding: 12px 18px; background: var(--card); border: 1px solid var(--line); border-left: 6px solid var(--skip); border-radius: 8px; }
 header.fail { border-left-color: var(--bad); } header.fail h1 { color: var(--bad); }
 header.pass { border-left-color: var(--good); } header.pass h1 { color: var(--good); }

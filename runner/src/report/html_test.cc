@@ -237,7 +237,7 @@ TEST(Html, FailedCasesAreOpenAndFirst) {
   EXPECT_LT(page.find("id=\"Storage.AdjacentSectors_0\""),
             page.find("id=\"Heartbeat.EveryNodeSeesEveryOther\""));
   EXPECT_THAT(page, HasSubstr("href=\"cases/Storage.AdjacentSectors_0/network.pcapng\""));
-  EXPECT_THAT(page, HasSubstr("First kernel report: node1, lockdep, +10.700 s"));
+  EXPECT_THAT(page, HasSubstr("The kernel report that failed the case: node1, lockdep, +10.700 s"));
   EXPECT_THAT(page, HasSubstr("too early"));
   EXPECT_THAT(page, HasSubstr("too late"));
   EXPECT_THAT(page, HasSubstr("never seen"));

@@ -9,6 +9,7 @@
 #include <pugixml.hpp>
 #include <sstream>
 
+#include "judge/headline.h"
 #include "report/known_bug_text.h"
 #include "report/legs.h"
 #include "report/outcome.h"
@@ -61,10 +62,8 @@ std::string failure_text(const CaseResult& c) {
       out += fmt::format("interval {}: measured {}, bounds {} .. {}\n", i.name,
                          i.measured ? human(*i.measured) : "nothing", format_bound(i.lower),
                          format_bound(i.upper));
-  if (!c.kernel_reports.empty()) {
-    const CaseKernelReport& first = c.kernel_reports.front();
-    out += fmt::format("\nfirst kernel report, node{}:\n{}", first.node, first.text);
-  }
+  if (const CaseKernelReport* report = failing_report_of(c))
+    out += fmt::format("\nkernel report, node{}:\n{}", report->node, report->text);
   return out;
 }
 
@@ -130,7 +129,8 @@ void add_suite(pugi::xml_node root, const Suite& group, const RunResult& run,
   pugi::xml_node suite = root.append_child("testsuite");
   add_attribute(suite, "name", group.name);
   add_result_count_attributes(suite, group.cases);
-  add_attribute(suite, "timestamp", run.wall(group.cases.front().started).substr(0, 19));
+  // The start of a case is in lab time, which may be ahead of the date.
+  add_attribute(suite, "timestamp", run.wall(run.started).substr(0, 19));
   const auto host = run.host.find("name");
   add_attribute(suite, "hostname", host == run.host.end() ? "localhost" : host->second);
   pugi::xml_node properties = suite.append_child("properties");

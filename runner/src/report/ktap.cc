@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "base/strings.h"
+#include "judge/headline.h"
 #include "report/legs.h"
 #include "report/outcome.h"
 #include "report/setup_text.h"
@@ -52,10 +53,8 @@ void add_case(std::string& out, size_t number, const CaseResult& c) {
       add_diagnostics(out, indent,
                       place.empty() || m.text.starts_with(name + ":") ? m.text : place + ": " + m.text);
     }
-    if (!c.kernel_reports.empty())
-      add_diagnostics(
-          out, indent,
-          fmt::format("node{}: {}", c.kernel_reports.front().node, c.kernel_reports.front().title));
+    if (const CaseKernelReport* report = failing_report_of(c))
+      add_diagnostics(out, indent, fmt::format("node{}: {}", report->node, report->title));
   }
   out += fmt::format("{}{} {} {}{}\n", indent, c.failed() || c.failed_as_expected() ? "not ok" : "ok", number,
                      ktap_description(c.name), ktap_directive(c));

@@ -7,6 +7,8 @@
 #include <map>
 
 #include "base/count_text.h"
+#include "judge/headline.h"
+#include "report/failure_details.h"
 #include "report/incident_groups.h"
 #include "report/known_bug_text.h"
 #include "report/legs.h"
@@ -62,10 +64,13 @@ std::string markdown_summary(const RunResult& run) {
   for (const std::string& line : {known_bugs_summary(run.cases), gone_bugs_summary(run.cases)})
     if (!line.empty()) known.push_back(markdown_code(line));
   for (const std::string& problem : run_level_failures(run)) problems.push_back(markdown_code(problem));
+  FailureDetails details;
   std::map<std::string, int> skips_by_reason;
   for (const CaseResult& one : run.cases) {
     const std::string name = markdown_code(display_name(one));
-    if (one.failed()) failed.push_back(name + ": " + markdown_code(one.reason()));
+    if (one.failed())
+      failed.push_back(name + ": " + markdown_code(one.reason(), kMaxHeadlineBytes) +
+                       details.markdown_of(one));
     if (one.failed_as_expected()) expected.push_back(name + ": " + markdown_code(one.expected));
     if (one.verdict == Verdict::skip) ++skips_by_reason[markdown_code(one.reason())];
   }

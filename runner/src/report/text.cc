@@ -10,6 +10,7 @@
 
 #include "base/strings.h"
 #include "base/valid_text.h"
+#include "judge/headline.h"
 
 namespace o2lab {
 std::string strip_terminal_escapes(std::string_view text) {
@@ -76,7 +77,8 @@ std::string percent_encode_path(std::string_view path) {
 }
 
 std::string full_failure_reason(const CaseResult& result) {
-  if (result.messages.empty()) return result.reason();
+  if (result.messages.empty() || headline_from_evidence(result, result.messages.front()))
+    return result.reason();
   const std::string& text = result.messages.front().text;
   return result.failure == FailureClass::none ? text : fmt::format("{}: {}", result.label(), text);
 }

@@ -10,6 +10,7 @@
 #include <memory>
 
 #include "base/valid_text.h"
+#include "judge/headline.h"
 
 namespace o2lab {
 
@@ -24,6 +25,7 @@ void report_result_to_gtest(const CaseResult& result, const CaseSpec& spec) {
   if (result.verdict == Verdict::skip) GTEST_SKIP() << result.reason();
   if (result.failed_as_expected()) GTEST_SKIP() << "failed as expected: " << result.expected;
   for (const Finding& message : result.messages) {
+    if (is_evidence(message)) continue;
     // GoogleTest writes the text to --gtest_output without checking it.
     const std::string text = to_valid_utf8(message.text);
     if (!message.file.empty())

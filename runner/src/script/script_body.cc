@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/log_event_types.h"
 #include "base/strings.h"
 #include "base/timeout_error.h"
 #include "base/user_text.h"
@@ -142,7 +143,11 @@ void run_script(Lab& lab) {
     fail_after_waiting(limit, "waited {} for {} to end; last seen: {}", human(limit),
                        script.filename().native(), lab.record().step());
   }
-  const std::optional<Finding> failure = run.failure(nodes_dead_since(lab, begin));
+  const std::set<int> dead_nodes = nodes_dead_since(lab, begin);
+  const std::optional<Finding> failure = run.failure(dead_nodes);
+  if (failure && failure->at)
+    lab.events().add(*failure->at, 0, event_type::kFailedCommandOutput,
+                     {{"lines", run.output_of_failure(dead_nodes)}});
   if (!failure || failure->kind != FindingKind::setup)
     record_missing_programs(lab.record(), run, monitor, failure.has_value());
   if (const std::optional<int> seconds = run.expired_time_limit())

@@ -39,19 +39,19 @@ std::string abbreviate_command(const std::string& command) {
   return to_truncated_line(joined_lines(command, "\\n"), kMaxDisplayedCommandLength);
 }
 
-/// Returns the last non-blank line. If the `nodes` command failed on some nodes, only the output of the first
+/// Returns the non-blank lines. If the `nodes` command failed on some nodes, only the output of the first
 /// of them is used, because the lines of different nodes arrive in random order.
-std::string last_output_line(const std::string& output, const std::vector<std::string>& nodes) {
+std::vector<std::string> output_lines(const std::string& output, const std::vector<std::string>& nodes) {
   const std::string prefix = nodes.empty() ? "" : nodes.front() + ": ";
-  std::string last;
+  std::vector<std::string> out;
   for (std::string line : split_lines(output)) {
     if (line.starts_with(prefix))
       line.erase(0, prefix.size());
     else if (line.starts_with("node") && line.find(": ") <= std::string_view("node16").size())
       continue;
-    if (line = trimmed(line); !line.empty()) last = line;
+    if (line = trimmed(line); !line.empty()) out.push_back(line);
   }
-  return to_truncated_line(last);
+  return out;
 }
 
 /// Returns the text of a failed command that ran on the host. The text has the variables expanded if the `set
@@ -103,6 +103,15 @@ Finding finding_at_line(const fs::path& file, int line, std::string_view text) {
   return {fmt::format("{}: {}", place, text), file.native(), line};
 }
 
+std::vector<std::string> last_output_lines(const ScriptFailure& failure) {
+  constexpr ptrdiff_t kMaxLines = 5;
+  const std::optional<ScriptFailure::Details>& details = failure.details;
+  const std::vector<std::string> lines =
+      details ? output_lines(details->check == "run" ? failure.output : details->tail, details->nodes)
+              : output_lines(failure.output, {});
+  return {lines.end() - std::min(std::ssize(lines), kMaxLines), lines.end()};
+}
+
 Finding describe_failure(const ScriptSource& script, const ScriptFailure& failure,
                          const TracedCommand& last) {
   ScriptFailure::Details details;
@@ -111,8 +120,8 @@ Finding describe_failure(const ScriptSource& script, const ScriptFailure& failur
   if (failure.details) details = *failure.details;
   const std::string command =
       details.words.empty() ? host_command_text(script, failure, last) : shell_line(details.words);
-  const std::string output =
-      last_output_line(details.check == "run" ? failure.output : details.tail, details.nodes);
+  const std::vector<std::string> lines = last_output_lines(failure);
+  const std::string output = lines.empty() ? "" : to_truncated_line(lines.back());
   const char* advice = failure.ended_script ? "" : "; if it may fail, add || true to it";
   Finding finding = finding_at_line(
       script.file, failure.line,

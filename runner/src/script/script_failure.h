@@ -25,6 +25,8 @@ struct TracedCommand {
   std::string text;
 };
 
+/// Returns the end of the output of a failed command. Its finding quotes only the last line.
+std::vector<std::string> last_output_lines(const ScriptFailure& failure);
 /// Describes a failed command. `last` is the last command that the script ran.
 Finding describe_failure(const ScriptSource& script, const ScriptFailure& failure, const TracedCommand& last);
 /// Describes a script that ended with an error although no command failed, for example by `exit 1`.

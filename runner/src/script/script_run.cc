@@ -141,6 +141,15 @@ std::optional<Finding> ScriptRun::failure(const std::set<int>& dead_nodes) const
   return out;
 }
 
+std::vector<std::string> ScriptRun::output_of_failure(const std::set<int>& dead_nodes) const {
+  const std::optional<Finding> finding = failure(dead_nodes);
+  for (const bool with_exit_trap : {false, true})
+    if (const auto failed = failure_records_.failure(status_->ok(), dead_nodes, with_exit_trap);
+        failed && finding && failed->at == finding->at)
+      return last_output_lines(*failed);
+  return {};
+}
+
 std::optional<Finding> ScriptRun::ignored_missing_program() const {
   const std::optional<ScriptFailure>& skipped = failure_records_.ignored_missing_program();
   return skipped ? std::optional(describe_failure(source_, *skipped, last_traced_command_)) : std::nullopt;

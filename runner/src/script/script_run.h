@@ -50,6 +50,8 @@ class ScriptRun {
   // Call the following methods only after the script has ended.
   /// Returns the finding that fails the case, if any. For `dead_nodes`, see ScriptFailureRecords::failure().
   std::optional<Finding> failure(const std::set<int>& dead_nodes) const;
+  /// Returns the last lines of the command that failure() describes.
+  std::vector<std::string> output_of_failure(const std::set<int>& dead_nodes) const;
   /// See ScriptFailureRecords::ignored_missing_program().
   std::optional<Finding> ignored_missing_program() const;
   /// If a time limit has failed the script, returns its seconds, or 0 if they are unknown.

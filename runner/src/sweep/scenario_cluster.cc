@@ -4,10 +4,10 @@
 #include <algorithm>
 
 #include "base/pass_time.h"
-#include "base/pattern.h"
 #include "base/strings.h"
 #include "caseapi/recovery_master.h"
 #include "caseapi/trigger_engine.h"
+#include "judge/blocked_tasks.h"
 #include "judge/lock_audit.h"
 
 namespace o2lab {
@@ -16,36 +16,13 @@ namespace {
 
 struct ScenarioEnded {};
 
-/// Prints the stacks of the recovery threads and of the blocked tasks, each after "task recovery" or "task
-/// other".
+/// Prints the stacks of the recovery threads and of the blocked tasks, for parse_task_stacks().
 constexpr const char* kHangStacksScript = R"(for p in /proc/[0-9]*; do
-  read -r _ name state _ <$p/stat || continue
+  read -r pid name state _ <$p/stat || continue
   case $name$state in
-    '(dlm_reco'*) echo task recovery ;;
-    '(o2hb'*) continue ;;
-    *D | *mount* | *flock*) echo task other ;;
-    *) continue ;;
+    '(dlm_reco'* | *D | *mount* | *flock*) echo "== task $pid $name"; cat $p/stack ;;
   esac
-  cat $p/stack
 done)";
-
-/// Returns the functions in which the recovery threads are stuck. If these are idle, returns those in which
-/// other tasks wait, in the lowest layer that has any.
-std::set<std::string> functions_of_hang(const std::string& stacks) {
-  static const Pattern frame(R"(\] ((o2net|_*dlm|_*ocfs2|gfs2|gdlm)\w+)[.+])");
-  std::map<int, std::set<std::string>> by_rank;
-  std::string task;
-  for (const std::string& line : split_lines(stacks)) {
-    if (line.starts_with("task ")) task = line;
-    const auto match = task.empty() ? std::nullopt : frame.find_first(line);
-    if (!match || match->groups[2] == "o2net" || match->groups[1].starts_with("__")) continue;
-    if (const std::string& function = match->groups[1];
-        function != "dlm_recovery_thread" && function != "dlm_recoverd")
-      by_rank[task == "task recovery" ? 0 : contains(match->groups[2], "dlm") ? 1 : 2].insert(function);
-    task.clear();
-  }
-  return by_rank.empty() ? std::set<std::string>() : by_rank.begin()->second;
-}
 
 /// One step may span two deaths. In user mode, the lab announces a death at once.
 Duration step_limit_of(Lab& lab) {
@@ -92,7 +69,7 @@ void ScenarioCluster::end_with_hang(const std::string& detail) {
   lab_.record().tolerate_reports("hung task: ");
   std::string stacks;
   for (Node* node : lab_.survivors()) stacks += node->run(kHangStacksScript).out;
-  const std::set<std::string> functions = functions_of_hang(stacks);
+  const std::set<std::string> functions = functions_of_hang(parse_task_stacks(stacks, 0));
   if (functions.empty()) fail(ErrorKind::timeout, "{}", detail);
   end_with(fmt::format("hang in {}", fmt::join(functions, ", ")), detail);
 }

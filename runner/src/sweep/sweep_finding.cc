@@ -12,6 +12,7 @@
 #include "cluster/requirements_text.h"
 #include "fuzz/known_bugs.h"
 #include "judge/finding_id.h"
+#include "judge/headline.h"
 
 namespace o2lab {
 
@@ -109,19 +110,20 @@ std::string script_of_point(const SweepPoint& point, const CaseSpec& scenario, c
 void write_sweep_finding(const fs::path& dir, const SweepFinding& finding, const SweepState& state,
                          const CaseSpec& scenario, const KernelBuild& kernel) {
   const std::string script = script_of_point(finding.point, scenario, state.settings.topology);
+  const std::string title = assertion_as_line(finding.text).value_or(first_line(finding.text));
   std::string points;
   for (const SweepPoint& point : state.points)
     if (point.cause == finding.name) points += point.full_name() + "\n";
   std::string report = fmt::format(
       "Subject: [BUG] {}: {}\n\nKilling a node at an exact moment in o2lab has caused this on Linux {} ({}):\n\n{}\nStatus: {}.\n\nThe reproducer is:\n\n{}\nThese points fail in the same way:\n\n{}",
-      scenario.file_system, first_line(finding.text), kernel.release, describe(kernel),
-      indented_lines(finding.text), finding.repetition.empty() ? "not repeated yet" : finding.repetition,
-      indented_lines(script), indented_lines(points));
+      scenario.file_system, title, kernel.release, describe(kernel), indented_lines(finding.text),
+      finding.repetition.empty() ? "not repeated yet" : finding.repetition, indented_lines(script),
+      indented_lines(points));
   if (!finding.chart.empty())
     report += "\nThe messages around the death:\n\n" + indented_lines(finding.chart);
   write_bug_folder(dir,
-                   {"sweep", first_line(finding.text), regex_for_cause(finding.cause), finding.is_confirmed,
-                    script, report, scenario.suite + "." + scenario.name},
+                   {"sweep", title, regex_for_cause(finding.cause), finding.is_confirmed, script, report,
+                    scenario.suite + "." + scenario.name},
                    kernel);
   if (!is_script_scenario(scenario)) return;
   for (const ScriptFile& file : files_used_by_script(scenario.file, script)) {

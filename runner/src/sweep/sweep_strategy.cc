@@ -10,6 +10,7 @@
 #include "base/valid_text.h"
 #include "judge/bug_effects.h"
 #include "judge/finding_id.h"
+#include "judge/headline.h"
 #include "report/message_chart.h"
 #include "run/first_lines.h"
 #include "run/worker_pool.h"
@@ -197,7 +198,7 @@ void SweepStrategy::on_point(SweepPoint& point, CaseResult& result) {
     point.cause = finding->name;
     write_folder(*finding);
     result.artefacts.push_back({"finding", "findings/" + finding->name + "/report.txt"});
-    fmt::print(options_.out, "FAILED    {}: {}\n", point.full_name(), first_line(failure.text));
+    fmt::print(options_.out, "FAILED    {}: {}\n", point.full_name(), headline_of(result, failure));
   }
   // The first point of a finding keeps its turn, so that the next sweep shows whether the bug is still there.
   if (options_.position && !is_new_finding) options_.position->mark_run(point);
@@ -206,10 +207,10 @@ void SweepStrategy::on_point(SweepPoint& point, CaseResult& result) {
 void SweepStrategy::on_repetition(SweepFinding& finding, const CaseResult& result) {
   const bool has_failed = result.verdict == Verdict::fail;
   finding.is_confirmed = has_failed && cause_of(main_finding_of(result)) == finding.cause;
-  finding.repetition = finding.is_confirmed ? "confirmed on new nodes"
-                       : has_failed
-                           ? "failed differently on new nodes: " + first_line(main_finding_of(result).text)
-                           : "did not fail again on new nodes";
+  finding.repetition =
+      finding.is_confirmed ? "confirmed on new nodes"
+      : has_failed ? "failed differently on new nodes: " + headline_of(result, main_finding_of(result))
+                   : "did not fail again on new nodes";
   write_folder(finding);
 }
 

@@ -7,10 +7,16 @@
 #include "base/error.h"
 #include "base/strings.h"
 #include "base/valid_text.h"
+#include "caseapi/servers.h"
 #include "cluster/cluster.h"
 #include "disk/disk_log.h"
+#include "judge/failure_evidence.h"
+#include "judge/headline.h"
 #include "judge/heartbeat_record.h"
 #include "judge/lock_state.h"
+#include "judge/node_lines.h"
+#include "judge/timeline.h"
+#include "report/case_log.h"
 #include "report/message_chart.h"
 
 namespace o2lab {
@@ -46,17 +52,12 @@ nlohmann::ordered_json all_heartbeat_writes(const fs::path& case_dir, int nodes,
   return out;
 }
 
-}  // namespace
-
-std::string console_tail_of(const std::string& console) {
-  constexpr size_t kMaxBytes = 4000;
-  // The lab's own dump of the locks causes these lines, which a reader would take for a clue.
-  constexpr const char* kCausedByLockDump = "buggy .next function lockres_seq_next";
-  std::string text;
-  for (const std::string& line : split_lines(console))
-    if (!contains(line, kCausedByLockDump)) text += line + "\n";
-  if (text.size() > kMaxBytes) text.erase(0, text.find('\n', text.size() - kMaxBytes) + 1);
-  return text;
+std::vector<Event> events_for_message_chart(const std::vector<Event>& events) {
+  std::vector<Event> out;
+  std::ranges::copy_if(events, std::back_inserter(out), [](const Event& event) {
+    return event.node != 0 && !event.is(event_type::kConsoleLine);
+  });
+  return out;
 }
 
 void collect_artefacts(const fs::path& run_dir, const fs::path& case_dir, int nodes,
@@ -65,7 +66,9 @@ void collect_artefacts(const fs::path& run_dir, const fs::path& case_dir, int no
     if (fs::exists(case_dir / file))
       result.artefacts.push_back({label, fs::relative(case_dir / file, run_dir).native()});
   };
-  int relevant_node = result.kernel_reports.empty() ? 1 : result.kernel_reports.front().node;
+  list("log of all nodes", kCaseLogFileName);
+  const CaseKernelReport* failing = failing_report_of(result);
+  int relevant_node = failing != nullptr ? failing->node : 1;
   if (relevant_node < 1 || relevant_node > nodes) relevant_node = 1;
   for (int node = 1; node <= nodes; ++node) {
     const std::string stem = fmt::format("node{}", node);
@@ -100,6 +103,27 @@ void collect_artefacts(const fs::path& run_dir, const fs::path& case_dir, int no
   for (const char* report : {"verdict", "timing"})  // written once the result is complete
     result.artefacts.push_back(
         {report, (fs::relative(case_dir, run_dir) / (std::string(report) + ".json")).native()});
+}
+
+}  // namespace
+
+std::string console_tail_of(const std::string& console) {
+  constexpr size_t kMaxBytes = 4000;
+  std::string text;
+  for (const std::string& line : split_lines(console))
+    if (!is_caused_by_audit(line)) text += line + "\n";
+  if (text.size() > kMaxBytes) text.erase(0, text.find('\n', text.size() - kMaxBytes) + 1);
+  return text;
+}
+
+void complete_case_result(const fs::path& run_dir, const fs::path& case_dir, std::vector<Event> events,
+                          const std::map<int, HeartbeatRegion>& regions, CaseResult& result) {
+  events = convert_event_times_to_host_clock(std::move(events));
+  if (result.verdict == Verdict::fail)
+    write_message_chart(case_dir, result, events_for_message_chart(events));
+  add_failure_evidence(result, events, case_dir);
+  write_file(case_dir / kCaseLogFileName, case_log_text(result, events));
+  collect_artefacts(run_dir, case_dir, result.nodes > 0 ? result.nodes : kMaxDebianServers, regions, result);
 }
 
 }  // namespace o2lab

@@ -5,6 +5,7 @@
 #include <map>
 #include <string>
 
+#include "base/event_log.h"
 #include "base/fd.h"
 #include "cluster/heartbeat_block.h"
 #include "judge/result.h"
@@ -14,10 +15,10 @@ namespace o2lab {
 /// Returns the last lines of a console, as the reports of a failed case show them.
 std::string console_tail_of(const std::string& console);
 
-/// Derives files from the recordings of a case (nodeN.dmesg from nodeN.console, heartbeat.json from
-/// disk-nodeN.log) and lists all files of the case in `result`. If the case failed, also adds the end of the
-/// most relevant console.
-void collect_artefacts(const fs::path& run_dir, const fs::path& case_dir, int nodes,
-                       const std::map<int, HeartbeatRegion>& regions, CaseResult& result);
+/// Adds to a result that has its verdict everything that follows from the events and recordings of the case,
+/// or of an interactive lab. Writes the derived files, such as case.log, nodeN.dmesg and heartbeat.json, and
+/// lists all files.
+void complete_case_result(const fs::path& run_dir, const fs::path& case_dir, std::vector<Event> events,
+                          const std::map<int, HeartbeatRegion>& regions, CaseResult& result);
 
 }  // namespace o2lab

@@ -9,10 +9,10 @@
 #include <thread>
 
 #include "base/installed.h"
+#include "base/log_event_types.h"
 #include "base/signals.h"
 #include "base/user_text.h"
 #include "caseapi/lab.h"
-#include "caseapi/servers.h"
 #include "caseapi/settings.h"
 #include "cluster/node_requirements.h"
 #include "judge/audit.h"
@@ -21,7 +21,6 @@
 #include "judge/failure_signature.h"
 #include "judge/lock_state.h"
 #include "judge/setup_failure.h"
-#include "report/message_chart.h"
 #include "reproducer/reproducer_file.h"
 #include "reproducer/reproducer_watch.h"
 #include "stack/mkfs_command.h"
@@ -222,6 +221,7 @@ CaseResult CaseAttempt::run(const RegisteredCase& test_case, const fs::path& cas
     }
     evidence_.record.set_step("");
   });
+  lab_.events().add(0, event_type::kAuditsStarted);
   const std::map<int, HeartbeatRegion> regions = audit_and_release_nodes(audited, case_dir, brought_up);
   run_and_record_errors([&] { cluster_source_.end_case(case_dir); });
   if (brought_up)
@@ -385,12 +385,8 @@ void CaseAttempt::decide_verdict(const CaseSpec& spec, const fs::path& case_dir,
   lab_.events().add(0, event_type::kCaseEnded,
                     {{"case", spec.suite + "." + spec.name}, {"verdict", name_of(result.verdict)}});
   try {
-    if (result.verdict == Verdict::fail)
-      write_message_chart(case_dir, result, context.timeline([](const Event& event) {
-        return event.node != 0 && !event.is(event_type::kConsoleLine);
-      }));
-    collect_artefacts(lab_.run_dir(), case_dir, spec.nodes > 0 ? spec.nodes : kMaxDebianServers, regions,
-                      result);
+    complete_case_result(lab_.run_dir(), case_dir, context.timeline([](const Event&) { return true; }),
+                         regions, result);
   } catch (const std::exception& error) {
     result.messages.push_back({fmt::format("artefacts: {}", error.what())});
   }

@@ -28,8 +28,8 @@ check 'a script in real time keeps its topology' result_has RealTime '.verdict =
 check 'a missing program that is handled gets a warning' result_has RealTime '.warnings[0].text | contains("rsync: not found")'
 check "the commands count the lab's time" result_has LabClock '.verdict == "pass"'
 check 'the clock skips the waits' result_has LabClock '.ended_ns - .started_ns > 2 * .host_time_ns'
-check 'a death that does not come fails the case' result_has NoDeath '[.messages[].kind] == ["missing_death"]'
-check 'a missing program is an error' result_has MissingProgram '.verdict == "error" and [.messages[].kind] == ["setup"]'
+check 'a death that does not come fails the case' result_has NoDeath '[.messages[].kind // empty] == ["missing_death"]'
+check 'a missing program is an error' result_has MissingProgram '.verdict == "error" and [.messages[].kind // empty] == ["setup"]'
 check 'a condition cannot hide it' result_has MissingInCondition '.verdict == "error"'
 check 'its message has the remedy' grep -q 'SETUP: missing-program.sh:7: .*rsync: not found: .*# Packages:' "$tmp/out"
 check 'a failure is dated at the end of its command' result_has LateFailure '.messages[0].ns - .started_ns > 30e9'

@@ -14,6 +14,7 @@
 #include "base/valid_text.h"
 #include "commands/nightly/balance.h"
 #include "commands/nightly/night_matrix.h"
+#include "judge/headline.h"
 #include "report/outcome.h"
 #include "run/case_times.h"
 
@@ -78,7 +79,7 @@ std::vector<ItemResult> item_results_in(const Night& night, const fs::path& shar
       out.push_back(result.get<ItemResult>());
   for (const auto& [dir, run] : runs_in(shard_dir))
     for (const CaseResult& one : run.cases) {
-      const std::string reason = one.messages.empty() ? "" : first_line(one.messages.front().text);
+      const std::string reason = one.messages.empty() ? "" : headline_of(one, one.messages.front());
       if (reason == kNotStartedForBudgetReason) continue;
       out.push_back({one.full_name(),
                      is_skipped_by_end_of_run(one, run) ? "interrupted"

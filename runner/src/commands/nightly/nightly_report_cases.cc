@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 
+#include "base/strings.h"
 #include "commands/nightly/nightly_report.h"
 
 namespace o2lab {
@@ -269,7 +270,11 @@ std::vector<NightlyCase> classify_cases(const std::vector<StoredCase>& tonight,
       c.retry_reasons.insert(c.retry_reasons.end(), one->retry_reasons.begin(), one->retry_reasons.end());
     c.linked_result = result_to_link_in_report(results, c.status);
     // The first message of the result may be that of an old finding.
-    if (c.status == CaseStatus::new_failure && (c.findings.size() > 1 || c.linked_result.reason.empty()))
+    // The stored reason of a GoogleTest assertion begins with a generic phrase.
+    const std::string& reason = c.linked_result.reason;
+    const bool is_assertion = contains(reason, ": Value of: ") || contains(reason, ": Expected equality of ");
+    if ((is_assertion && !c.findings.empty()) ||
+        (c.status == CaseStatus::new_failure && (c.findings.size() > 1 || reason.empty())))
       c.linked_result.reason = c.findings.front().finding.summary;
     for (const StoredCase* one : results.tonight)
       if (one->failed()) c.failed_run_ids_and_dirs.emplace_back(one->run_id, one->case_dir);

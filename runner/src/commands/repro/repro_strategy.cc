@@ -7,6 +7,7 @@
 #include "base/valid_text.h"
 #include "cli/unpatched_hint.h"
 #include "judge/failure_signature.h"
+#include "judge/headline.h"
 #include "report/json.h"
 #include "report/setup_text.h"
 #include "report/stored_runs.h"
@@ -58,14 +59,15 @@ void ReproStrategy::on_result(const Trial& trial, CaseResult& result) {
   result.name += fmt::format("/{}", bad_or_good_label(bad));
   result = reproduction_.add_result(bad, std::move(result), run_dir_);
   const BugTally& now = reproduction_.tally(bad);
-  fmt::print("[{:>4}] {:<9} {:>8}  {}\n", bad_or_good_label(bad),
-             now.reproduced > before.reproduced           ? "symptom"
-             : now.clean > before.clean                   ? "clean"
-             : now.other_failures > before.other_failures ? "unrelated"
-             : result.verdict == Verdict::skip            ? "skipped"
-                                                          : "error",
-             human(result.waited()),
-             result.messages.empty() ? "" : to_truncated_line(result.messages.front().text));
+  fmt::print(
+      "[{:>4}] {:<9} {:>8}  {}\n", bad_or_good_label(bad),
+      now.reproduced > before.reproduced           ? "symptom"
+      : now.clean > before.clean                   ? "clean"
+      : now.other_failures > before.other_failures ? "unrelated"
+      : result.verdict == Verdict::skip            ? "skipped"
+                                                   : "error",
+      human(result.waited()),
+      result.messages.empty() ? "" : to_truncated_line(headline_of(result, result.messages.front()), 400));
   if (const std::string title = syzbot_title_of(result); !title.empty())
     fmt::print("{:27}syzbot's title: {}\n", "", to_truncated_line(title));
 }
