@@ -275,7 +275,9 @@ Strategy::Conclusion FuzzStrategy::conclude(WorkerPool& pool) {
           .remark = pool.stop_reason().empty()
                         ? ""
                         : fmt::format("to continue: {} {}", invoked_program_name(),
-                                      shell_line({"fuzz", "--resume", run_dir_.native()}))};
+                                      shell_line({"fuzz", "--resume", run_dir_.native()})),
+          .headline = fmt::format("{} in {}", format_count_with_noun(state_.bugs.size(), "finding"),
+                                  format_count_with_noun(state_.counters.programs, "program"))};
 }
 
 int run_fuzz_strategy(FuzzStrategy& strategy, RunOptions run, int workers, const StopFd& stop) {

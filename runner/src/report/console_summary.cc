@@ -9,6 +9,7 @@
 #include "judge/headline.h"
 #include "judge/setup_failure.h"
 #include "report/case_log.h"
+#include "report/conclusion.h"
 #include "report/failure_details.h"
 #include "report/incident_groups.h"
 #include "report/known_bug_text.h"
@@ -123,7 +124,7 @@ void add_costs(SummaryPrinter& out, const RunResult& run) {
 
 std::string console_summary(const RunResult& run, const fs::path& run_dir, bool color) {
   SummaryPrinter out(color);
-  const VerdictCounts n = count_results(run.cases);
+  const VerdictCounts n = count_tests(run);
   out.out += "\n";
   const std::vector<std::string> answer = kernel_comparison_summary_lines(run);
   for (const std::string& line : answer) out.line(&line == &answer.front() ? "answer" : "", line);
@@ -149,7 +150,8 @@ std::string console_summary(const RunResult& run, const fs::path& run_dir, bool 
                                  errors == 1 ? "is an infrastructure error" : "are infrastructure errors"));
   const std::vector<std::string> problems = run_level_failures(run);
   for (const std::string& problem : problems) out.error_line("problem", to_truncated_line(problem, 400));
-  const char* color_code = n.failed > 0 || !problems.empty() ? "31" : n.passed > 0 ? "32" : "33";
+  const Verdict verdict = verdict_of_exit_code(exit_code_of(run));
+  const char* color_code = verdict == Verdict::fail ? "31" : verdict == Verdict::pass ? "32" : "33";
   out.out += out.colorize(color_code, summary_line(n)) + "\n";
   return out.out;
 }

@@ -10,6 +10,7 @@
 #include "base/strings.h"
 #include "judge/finding_id.h"
 #include "judge/setup_failure.h"
+#include "report/conclusion.h"
 #include "report/outcome.h"
 #include "report/repetitions.h"
 #include "report/run_caveats.h"
@@ -24,7 +25,7 @@ namespace {
 constexpr size_t kMaxFailuresListedOpenly = 4;
 
 std::string verdict_counts_headline(const RunResult& run) {
-  const VerdictCounts n = count_results(run.cases);
+  const VerdictCounts n = count_tests(run);
   const size_t ran = size_t(n.passed) + size_t(n.failed) + size_t(n.expected_failures);
   if (n.failed == 0 && !run.unfinished.empty()) return "The run did not finish";
   if (n.failed == 0 && !run.unmet.empty()) return "The run does not meet its conditions";
@@ -44,12 +45,10 @@ std::string start_time_text(const RunResult& run) {
 
 const char* header_css_class(const RunResult& run, const ReportExtras& extras) {
   if (!run_level_failures(run).empty()) return "fail";
-  const VerdictCounts n = count_results(run.cases);
-  // A patch is good even if cases fail without it. The exit code 4 means that the result is inconclusive.
-  if (const auto& test = extras.patch_test)
-    return test->exit_code == 0 ? "pass" : test->exit_code == 4 ? "none" : "fail";
-  if (n.failed > 0) return "fail";
-  return n.passed + n.expected_failures > 0 ? "pass" : "none";
+  // Earlier releases stored the exit code of `o2lab try` only in try.json.
+  const Verdict verdict =
+      verdict_of_exit_code(extras.patch_test ? extras.patch_test->exit_code : exit_code_of(run));
+  return verdict == Verdict::skip ? "none" : name_of(verdict);
 }
 
 /// Returns the summary of `o2lab try` without its first paragraph, which is the headline, and the number of
@@ -122,13 +121,15 @@ std::string caveat_lines_html(const char* label, const std::vector<std::string>&
 std::string run_headline(const RunResult& run, const ReportExtras& extras) {
   if (const auto& test = extras.patch_test)
     return trimmed(to_truncated_line(test->text.substr(0, test->text.find("\n\n")), 1000), " :");
+  if (const auto conclusion = conclusion_of(run); conclusion && !conclusion->headline.empty())
+    return conclusion->headline;
   const std::vector<std::string> comparison = kernel_comparison_summary_lines(run);
   return comparison.empty() ? verdict_counts_headline(run) : comparison.front();
 }
 
 std::string run_header_html(const RunResult& run, const CaseLabels& labels, const ReportExtras& extras,
                             const PaginatedCaseSections& sections) {
-  const VerdictCounts n = count_results(run.cases);
+  const VerdictCounts n = count_tests(run);
   std::string out = fmt::format("<header class=\"{}\"><h1>{}</h1>", header_css_class(run, extras),
                                 escape_html(run_headline(run, extras)));
   if (extras.patch_test) out += patch_test_html(run, labels, *extras.patch_test);

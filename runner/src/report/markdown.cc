@@ -8,6 +8,7 @@
 
 #include "base/count_text.h"
 #include "judge/headline.h"
+#include "report/conclusion.h"
 #include "report/failure_details.h"
 #include "report/incident_groups.h"
 #include "report/known_bug_text.h"
@@ -50,6 +51,17 @@ std::string markdown_incidents(const RunResult& run) {
   return out.empty() ? "" : "\n### Failover times\n\n" + out;
 }
 
+/// Gives the exit code if the counts in the heading do not imply it.
+std::string markdown_conclusion(const RunResult& run) {
+  const int code = exit_code_of(run);
+  const std::optional<RunConclusion> conclusion = conclusion_of(run);
+  if (!run.unfinished.empty() || (!conclusion && (code != 0 || count_results(run.cases).failed == 0)))
+    return "";
+  return fmt::format("\n**Exit code {}.** {}\n", code,
+                     conclusion ? markdown_code(conclusion->headline, kMaxHeadlineBytes)
+                                : "The failures are within `--rate`.");
+}
+
 }  // namespace
 
 std::string markdown_code(const std::string& text, size_t max_bytes) {
@@ -79,10 +91,11 @@ std::string markdown_summary(const RunResult& run) {
   const std::string omitted = omitted_cases_text(run);
   return fmt::format("## o2lab: {}{}\n", summary_line(count_results(run.cases)),
                      run.unfinished.empty() ? "" : "; the run did not finish") +
-         (omitted.empty() ? "" : "\n" + omitted + "\n") + markdown_list("Problems", problems) +
-         markdown_list("Failed", failed) + markdown_incidents(run) + markdown_list("Warnings", warnings) +
-         markdown_list("Failed as expected", expected) + markdown_list("Known bugs", known) +
-         markdown_list("Skipped", skipped) + markdown_list("Set-up", markdown_setup_items(run));
+         markdown_conclusion(run) + (omitted.empty() ? "" : "\n" + omitted + "\n") +
+         markdown_list("Problems", problems) + markdown_list("Failed", failed) + markdown_incidents(run) +
+         markdown_list("Warnings", warnings) + markdown_list("Failed as expected", expected) +
+         markdown_list("Known bugs", known) + markdown_list("Skipped", skipped) +
+         markdown_list("Set-up", markdown_setup_items(run));
 }
 
 }  // namespace o2lab

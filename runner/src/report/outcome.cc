@@ -8,6 +8,7 @@
 #include <set>
 
 #include "judge/setup_failure.h"
+#include "report/conclusion.h"
 #include "report/json.h"
 #include "report/request_options.h"
 #include "report/summary_line.h"
@@ -160,6 +161,7 @@ std::optional<Suite> run_level_failures_as_suite(const RunResult& run) {
 
 int exit_code_of(const RunResult& run) {
   if (!run_level_failures(run).empty()) return 1;
+  if (const std::optional<RunConclusion> conclusion = conclusion_of(run)) return conclusion->exit_code;
   const auto tolerated = cases_below_failure_rate_limit(run);
   for (const CaseResult& one : run.cases) {
     if (!one.failed() || is_setup_failure(one)) continue;

@@ -48,6 +48,7 @@ std::optional<Suite> run_level_failures_as_suite(const RunResult& run);
 
 /// Returns the exit code of a run: 1 if a case failed or run_level_failures() is not empty, 4 if no case ran,
 /// otherwise 0. Failures of a case do not count if its failure rate is below the limit given with --rate.
+/// A stored RunConclusion takes the place of the verdicts.
 int exit_code_of(const RunResult& run);
 
 }  // namespace o2lab

@@ -5,11 +5,13 @@
 #include <utility>
 
 #include "base/error.h"
+#include "report/conclusion.h"
 #include "report/html.h"
 #include "report/json.h"
 #include "report/junit.h"
 #include "report/ktap.h"
 #include "report/markdown.h"
+#include "report/outcome.h"
 
 namespace o2lab {
 
@@ -32,12 +34,13 @@ void write_run_reports(const RunResult& run, const std::vector<CaseEvents>& case
                                             write_file(run_dir / name, text);
                                             ++pages;
                                           }};
+  const auto for_ci = [&] { return with_verdicts_of_exit_code(with_counted_tests(run), exit_code_of(run)); };
   const std::vector<std::pair<const char*, std::function<std::string()>>> files = {
       {"run.json", [&] { return run_json(run); }},
       {"results.json", [&] { return results_json(run); }},
-      {"results.ktap", [&] { return results_as_ktap(run); }},
-      {"junit.xml", [&] { return junit_xml(run, junit_attachment_dir(run_dir)); }},
-      {"summary.md", [&] { return markdown_summary(run); }},
+      {"results.ktap", [&] { return results_as_ktap(for_ci()); }},
+      {"junit.xml", [&] { return junit_xml(for_ci(), junit_attachment_dir(run_dir)); }},
+      {"summary.md", [&] { return markdown_summary(with_counted_tests(run)); }},
       {"index.html", [&] { return index_html(run, case_events, extras, overflow_pages); }},
   };
   std::string errors;

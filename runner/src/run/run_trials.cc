@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include "report/conclusion.h"
 #include "report/console_summary.h"
 #include "report/outcome.h"
 #include "report/run_events.h"
@@ -55,6 +56,7 @@ void write_reports(EndedRun& run, const Strategy::Conclusion& conclusion) {
 /// fatal error or a write error, because verdicts do not count without a complete record.
 int report_run(EndedRun& run, const Strategy::Conclusion& conclusion, const std::string& fatal_error) {
   run.result = with_suite_tests_as_cases(run.result, run.dir);
+  if (conclusion.code) store_conclusion(run.result, {*conclusion.code, conclusion.headline});
   write_reports(run, conclusion);
   if (conclusion.print_summary)
     fmt::print(conclusion.out, "{}",

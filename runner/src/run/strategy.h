@@ -28,6 +28,7 @@ class Strategy {
     std::string text = {};                          ///< text to print after the summary of the verdicts
     std::FILE* out = stdout;                        ///< stream for the summary and `text`
     std::string remark = {};                        ///< a final line to print on stderr, such as a hint
+    std::string headline = {};                      ///< explains `code` at the top of the reports
   };
 
   virtual ~Strategy() = default;

@@ -16,12 +16,14 @@ namespace {
 struct OutcomeColumn {
   PointOutcome outcome;
   const char *title, *badge;
+  Verdict verdict;
 };
-constexpr OutcomeColumn kOutcomeColumns[] = {{PointOutcome::passed, "passed", "pass"},
-                                             {PointOutcome::failed, "failed", "fail"},
-                                             {PointOutcome::known, "known bug", "skip"},
-                                             {PointOutcome::not_reached, "not reached", "skip"},
-                                             {PointOutcome::not_run, "not run", ""}};
+constexpr OutcomeColumn kOutcomeColumns[] = {
+    {PointOutcome::passed, "passed", "pass", Verdict::pass},
+    {PointOutcome::failed, "failed", "fail", Verdict::fail},
+    {PointOutcome::known, "known bug", "skip", Verdict::fail},
+    {PointOutcome::not_reached, "not reached", "skip", Verdict::skip},
+    {PointOutcome::not_run, "not run", "", Verdict::skip}};
 
 std::vector<SweepPoint> points_of_scenario(const SweepState& state, const std::string& scenario) {
   std::vector<SweepPoint> out = state.points;
@@ -88,6 +90,29 @@ std::string sweep_html(const SweepState& state) {
         escape_html(finding.name), escape_html(status_of_finding(state, finding)),
         escape_html(finding.point.full_name()), escape_html(finding.text));
   return out + "</section>";
+}
+
+std::string sweep_headline(const SweepState& state) {
+  if (state.points.empty()) return "The sweep has no points";
+  std::string out;
+  for (const OutcomeColumn& column : kOutcomeColumns) {
+    const auto count = std::ranges::count(state.points, column.outcome, &SweepPoint::outcome);
+    if (column.outcome == PointOutcome::passed)
+      out += fmt::format("{} of {} passed", count, format_count_with_noun(state.points.size(), "point"));
+    else if (count > 0)
+      out += fmt::format(", {} {}", count, column.title);
+  }
+  return out;
+}
+
+std::vector<CountedTest> points_as_tests(const SweepState& state) {
+  std::vector<CountedTest> out;
+  for (const SweepPoint& point : state.points) {
+    const OutcomeColumn& column = *std::ranges::find(kOutcomeColumns, point.outcome, &OutcomeColumn::outcome);
+    out.push_back({"Sweep", point.full_name(), column.verdict,
+                   point.cause.empty() ? column.title : point.cause, point.outcome == PointOutcome::known});
+  }
+  return out;
 }
 
 }  // namespace o2lab

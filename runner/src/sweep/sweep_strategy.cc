@@ -237,6 +237,8 @@ Strategy::Conclusion SweepStrategy::conclude(WorkerPool& pool) {
     for (const SweepPoint& point : state_.points)
       out.text += fmt::format("{:56} fault {}\n", point.full_name(), point.fault().text());
   out.text += sweep_summary(state_);
+  out.headline = options_.only_lists ? "The sweep has only listed its points" : sweep_headline(state_);
+  if (!options_.only_lists) store_counted_tests(pool.result(), points_as_tests(state_));
   if (!state_.findings.empty()) out.text += fmt::format("folders   {}\n", (run_dir_ / "findings").native());
   out.text += fmt::format("report    {}\n", (run_dir_ / "index.html").native());
   if (count(PointOutcome::not_run) > 0 || !pool.stop_reason().empty())

@@ -5,6 +5,7 @@
 
 #include "base/parse_json.h"
 #include "base/pattern.h"
+#include "report/conclusion.h"
 #include "run/fake_worker_pool_for_test.h"
 #include "sweep/sweep_finding.h"
 #include "sweep/sweep_trials.h"
@@ -85,6 +86,8 @@ TEST_F(SweepStrategyTest, MergesEqualFailuresAndRepeatsTheFirst) {
             (Names{"", "S/ASK-nth2", "S/ASK-nth2", "S/ASK", "S/commit", "S/ASK-nth4-after", "S/ASK-reply"}));
   EXPECT_EQ(code_, 1);
   const SweepState state = SweepState::load(run_dir_);
+  EXPECT_EQ(summary_line(count_tests(pool_->result())), "2 passed, 2 failed, 1 skipped")
+      << "the recording and the repetition are no points";
   ASSERT_EQ(state.findings.size(), 1U);
   EXPECT_TRUE(state.findings[0].is_confirmed);
   EXPECT_EQ(state.points[2].outcome, PointOutcome::not_reached);
@@ -98,6 +101,7 @@ TEST_F(SweepStrategyTest, ResumesOnlyThePointsWithoutAnOutcome) {
   EXPECT_EQ(code_, 3);
   commit_result_ = passed();
   EXPECT_EQ(sweep("none", SweepState::load(run_dir_)), Names{"S/commit"});
+  EXPECT_EQ(count_tests(pool_->result()).passed, 5);
   EXPECT_EQ(code_, 0);
 }
 

@@ -70,6 +70,9 @@ Strategy::Conclusion BisectStepStrategy::conclude(WorkerPool& pool) {
   Conclusion out{.code = git_bisect_exit_code_.value_or(kGitBisectAbort),
                  .files = {{kReproductionFileName, pretty_json({{"case", case_name_}})}},
                  .print_summary = false};
+  out.headline = out.code == kGitBisectGood  ? "The commit is good"
+                 : out.code == kGitBisectBad ? "The commit is bad"
+                                             : "The commit could not be judged";
   if (git_bisect_exit_code_ == kGitBisectGood)
     out.text = fmt::format("o2lab: good: {} passes, which is very unlikely at a failure rate of {:.3g} %\n",
                            passed_trials_, 100 * options_.bad_commit_failure_rate);

@@ -288,6 +288,7 @@ Strategy::Conclusion BisectStrategy::conclude_search(std::string& result_line) {
 Strategy::Conclusion BisectStrategy::conclude(WorkerPool& pool) {
   RunResult& result = pool.result();
   Conclusion out = conclude_search(result.answers.emplace_back());
+  out.headline = result.answers.back();
   result.kernel.flavour = request().kernel;
   result.statistics["sampling"] = "outcome";
   result.statistics["bisection"] = record_.json();

@@ -32,7 +32,8 @@ Strategy::Conclusion BundleStrategy::conclude(WorkerPool& pool) {
           .code_is_final = reproduction_.exit_code() == 0,
           .files = {{kReproductionFileName,
                      pretty_json({{"case", bundled_.name}, {"failure", bundled_.failure}})}},
-          .text = pool.interrupted() ? "" : reproduction_.verdict() + "\n"};
+          .text = pool.interrupted() ? "" : reproduction_.verdict() + "\n",
+          .headline = reproduction_.verdict()};
 }
 
 }  // namespace o2lab

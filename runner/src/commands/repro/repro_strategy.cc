@@ -104,7 +104,8 @@ Strategy::Conclusion ReproStrategy::conclude(WorkerPool& pool) {
                           (run_dir_ / "index.html").native(), reproduction_.verdict()),
       .remark = reproduction_.tally(true).reproduced == 0 && reproduction_.tally(true).clean > 0
                     ? hint_to_rerun_bug_unpatched(bug, kernel(true))
-                    : ""};
+                    : "",
+      .headline = reproduction_.verdict()};
 }
 
 }  // namespace o2lab

@@ -5,6 +5,7 @@
 
 #include "cli/command.h"
 #include "cli/regenerate_reports.h"
+#include "report/conclusion.h"
 #include "report/console_summary.h"
 #include "report/outcome.h"
 
@@ -12,6 +13,8 @@ namespace o2lab {
 
 static int run_report(const fs::path& dir) {
   const RunResult run = regenerate_reports(dir);
+  if (const auto conclusion = conclusion_of(run); conclusion && !conclusion->headline.empty())
+    fmt::print("{}\n", conclusion->headline);
   fmt::print("{}", console_summary(run, dir, ::isatty(STDOUT_FILENO) == 1));
   return exit_code_of(run);
 }

@@ -260,7 +260,8 @@ Strategy::Conclusion AgainstStrategy::conclude(WorkerPool& pool) {
   if (options_.until_confident > 0) result.statistics["sampling"] = "outcome";
   result.statistics["comparisons"] = comparisons;
   return {.code = differ ? 1 : exit_code_when_kernels_do_not_differ(result.cases),
-          .files = {{"against.json", json_text(comparisons, 2) + "\n"}}};
+          .files = {{"against.json", json_text(comparisons, 2) + "\n"}},
+          .headline = answer.empty() ? "" : answer.front()};
 }
 
 }  // namespace o2lab

@@ -150,7 +150,8 @@ Strategy::Conclusion SeriesStrategy::conclude(WorkerPool& pool) {
           .print_summary = false,
           .text = fmt::format("\n{}{}run       {}\n{}\n", matrix_text(matrix_), run_setup_summary_text(setup),
                               (pool.run_dir() / "index.html").native(), summary_line(counts)),
-          .out = progress_stream_};
+          .out = progress_stream_,
+          .headline = unexpected ? "The series has unexpected results" : ""};
 }
 
 }  // namespace o2lab

@@ -190,7 +190,8 @@ Strategy::Conclusion PatchStrategy::conclude(WorkerPool& pool) {
           .code_is_final = true,
           .files = {{"answer.txt", text}, {"try.json", json_text(patch_result_json(answer_), 2) + "\n"}},
           .html_section = answer_.fuzzing ? options_.fuzzer->conclude(pool).html_section : "",
-          .print_summary = false};
+          .print_summary = false,
+          .headline = result.answers.back()};
 }
 
 }  // namespace o2lab
