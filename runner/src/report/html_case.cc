@@ -14,6 +14,7 @@
 #include "report/case_summary.h"
 #include "report/html_incidents.h"
 #include "report/html_timeline.h"
+#include "report/json.h"
 #include "report/known_bug_text.h"
 #include "report/message_chart.h"
 #include "report/svg.h"
@@ -115,6 +116,7 @@ std::string case_summary_html(const CaseResult& c, const std::vector<Event>& eve
     out += "<dt>Stack</dt><dd>ocfs2 on " + escape_html(c.cluster->stack_name) + "</dd>";
   if (!c.checkpoint.empty())
     out += fmt::format("<dt>Nodes</dt><dd>from checkpoint <code>{}</code></dd>", escape_html(c.checkpoint));
+  if (c.dir == kInteractiveLabDirName) return out + "</dl>\n";
   if (c.failed()) out += fmt::format("<dt>Seed</dt><dd><code>--seed {}</code></dd>", c.seed);
   out += "<dt>Expected</dt><dd>";
   for (const std::string& text : case_expectations(c, events)) out += escape_html(text) + "<br>";

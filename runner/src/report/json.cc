@@ -52,6 +52,10 @@ std::string timing_json(const CaseResult& result) {
 RunResult read_results(const fs::path& path) {
   std::error_code error;
   const fs::path file = fs::is_directory(path, error) ? path / "results.json" : path;
+  if (!fs::exists(file, error) && fs::exists(path / kInteractiveLabDirName, error))
+    fail(ErrorKind::input,
+         "{}: this interactive lab has no results: `o2lab down` writes them when it ends a lab",
+         path.native());
   if (!fs::exists(file, error))
     fail(ErrorKind::input, "{}: no such file; give a run directory{}", file.native(),
          file.filename() == "latest" ? ", or run cases first" : " such as results/latest");

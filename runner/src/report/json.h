@@ -9,6 +9,9 @@
 
 namespace o2lab {
 
+/// The directory in which a run of `o2lab up` has the files of its cluster.
+inline constexpr const char* kInteractiveLabDirName = "by-hand";
+
 /// Returns results.json, which holds everything about the run. read_results() reads it back.
 std::string results_json(const RunResult& run);
 /// Returns run.json, which is the run without its cases. It can be written before the first case starts.

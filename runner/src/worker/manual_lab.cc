@@ -1,6 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "worker/manual_lab.h"
 
+#include <algorithm>
+
+#include "base/count_text.h"
+#include "report/conclusion.h"
+#include "report/json.h"
+#include "report/run_events.h"
+#include "report/write.h"
+#include "worker/artefacts.h"
+
 namespace o2lab {
 
 namespace {
@@ -31,14 +40,18 @@ void ManualLab::accept_requests(const CaseSpec& spec) {
   // Clear the recorded node deaths and kernel reports before each request, so that an earlier death does not
   // abort the next fault.
   control_ = std::make_unique<LabControl>(
-      context_.runtime_dir(), *lab_, [this] { evidence_.reset(); }, true);
+      context_.runtime_dir(), *lab_, [this] { take_evidence(); }, true);
 }
 
 fs::path ManualLab::reset_for_next_cluster() {
   power_off();
   from_checkpoint_ = false;
   evidence_.reset();
-  fs::path dir = context_.run_dir() / "by-hand";
+  result_ = {};
+  result_.dir = kInteractiveLabDirName;
+  result_.started = Clock::now();
+  first_event_position_ = context_.events().position();
+  fs::path dir = context_.run_dir() / result_.dir;
   fs::create_directories(dir);
   return dir;
 }
@@ -54,7 +67,54 @@ Cluster& ManualLab::restore(const CaseSpec& spec) {
   cluster_source_.prepare_for_case(spec);
   const fs::path dir = reset_for_next_cluster();
   from_checkpoint_ = !cluster_source_.bring_up_without_delays(spec, dir).empty();
+  evidence_.record.set_step("");
+  context_.events().add(0, event_type::kCaseBodyStarted);
   return live_cluster_.cluster();
+}
+
+void ManualLab::take_evidence() {
+  CaseResult recent;
+  evidence_.record.copy_to(recent);
+  evidence_.reset();
+  std::ranges::move(recent.kernel_reports, std::back_inserter(result_.kernel_reports));
+  std::ranges::copy_if(recent.messages, std::back_inserter(result_.messages),
+                       [](const Finding& finding) { return finding.kind == FindingKind::kernel_report; });
+}
+
+void ManualLab::end_and_write_reports(const CaseSpec& spec, std::optional<int> command_status) {
+  control_.reset();
+  const ClusterPlan plan = live_cluster_.cluster().plan();
+  const std::map<int, HeartbeatRegion> regions = live_cluster_.heartbeat_regions();
+  power_off();
+  take_evidence();
+  result_.suite = result_.family = spec.suite;
+  result_.name = plan.topology.name;
+  result_.nodes = plan.nodes;
+  result_.flavour = plan.kernel->flavour;
+  result_.kernel_description = describe(*plan.kernel, plan.kernels);
+  result_.cluster = cluster_settings(plan.topology, plan.nodes);
+  result_.ended = Clock::now();
+  if (!result_.messages.empty()) {
+    result_.verdict = Verdict::fail;
+    result_.failure = FailureClass::kernel;
+  }
+  const fs::path run_dir = context_.run_dir();
+  complete_case_result(run_dir, plan.log_dir,
+                       context_.events().since(first_event_position_, [](const Event&) { return true; }),
+                       regions, result_);
+  write_case_reports(result_, run_dir);
+
+  RunResult& run = context_.result();
+  run.cases = {result_};
+  run.duration = context_.wall_time_elapsed();
+  const std::string ending =
+      command_status ? fmt::format(", and its command ended with {}", *command_status) : "";
+  store_conclusion(
+      run,
+      {result_.failed() || command_status.value_or(0) != 0 ? 1 : 0,
+       fmt::format("The interactive lab had {}{}",
+                   format_count_with_noun(result_.messages.size(), "unexpected kernel report"), ending)});
+  write_run_reports(run, split_events_by_case(run, read_events(run_dir)), run_dir);
 }
 
 }  // namespace o2lab

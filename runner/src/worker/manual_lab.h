@@ -25,18 +25,26 @@ class ManualLab {
   void power_off();
   /// Accepts requests of `o2lab fault` and similar commands while this cluster is up.
   void accept_requests(const CaseSpec& spec);
+  /// Powers the cluster off, and writes the files and reports of a run with one case. The case fails for an
+  /// unexpected kernel report, but not for a death, which the user may have caused. `command_status` is that
+  /// of the command for which the lab ran.
+  void end_and_write_reports(const CaseSpec& spec, std::optional<int> command_status = {});
   O2cb& o2cb() { return live_cluster_.o2cb(); }
   LabContext& context() { return context_; }
 
  private:
   /// Destroys the cluster. Returns the directory for the logs of the next one.
   fs::path reset_for_next_cluster();
+  /// Moves the kernel reports to result_, and discards the other evidence.
+  void take_evidence();
 
   LabContext context_;
   CaseEvidence evidence_;
   LiveCluster live_cluster_;
   FreshCluster cluster_source_;
   bool from_checkpoint_ = false;
+  CaseResult result_;  ///< of the current cluster
+  size_t first_event_position_ = 0;
   CaseSpec spec_;  ///< declared before lab_, which refers to it
   std::unique_ptr<Lab> lab_;
   std::unique_ptr<LabControl> control_;

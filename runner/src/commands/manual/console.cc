@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/process.h"
 #include "cli/command.h"
+#include "report/json.h"
 #include "worker/lab_record.h"
 
 namespace o2lab {
@@ -18,7 +19,8 @@ namespace {
 constexpr int kConsoleFollowPollMs = 200;
 
 fs::path console_log_of(const LabRecord& lab, int node) {
-  return (lab.log_dir.empty() ? lab.run_dir / "by-hand" : lab.log_dir) / fmt::format("node{}.console", node);
+  return (lab.log_dir.empty() ? lab.run_dir / kInteractiveLabDirName : lab.log_dir) /
+         fmt::format("node{}.console", node);
 }
 
 /// Prints the rest of the file, without the carriage returns of the serial line.

@@ -116,6 +116,11 @@ static int run_down(const RunningLabOptions& options) {
   });
   fmt::print("o2lab: lab {} ended\n", lab.id);
   for (const std::string& line : reports) fmt::print("o2lab: {}\n", line);
+  if (const fs::path report = lab.run_dir / "index.html"; fs::exists(report))
+    fmt::print("o2lab: report: {}\n", report.native());
+  else
+    fmt::print(stderr, "o2lab: warning: the lab has written no report; its raw logs are in {}\n",
+               lab.log_dir.native());
   return 0;
 }
 

@@ -213,6 +213,7 @@ int lab_process_main(const UpOptions& options, UniqueFd reply) {
     pollfd stopped{signals.stop().get(), POLLIN, 0};
     while (::poll(&stopped, 1, 1000) <= 0)
       for (Node* node : cluster.running_nodes()) node->flush_reports();
+    lab.end_and_write_reports(spec);
     return 0;
   } catch (const Error& error) {
     if (!reply) return exit_code(error.kind());  // the reply was already sent
@@ -286,6 +287,7 @@ static int run_command_in_temporary_lab(const UpOptions& given, const StopFd& st
                               options.timeout,
                               !options.no_stdin};
     const int code = exec_on_nodes(request, cluster.node(1).gone()).begin()->second;
+    lab.end_and_write_reports(spec, code);
     return stop.raised() ? kInterrupted : code;
   } catch (const Error&) {
     if (stop.raised()) return kInterrupted;
