@@ -30,8 +30,9 @@ void add_lab_event_to_log(std::vector<CaseLogEntry>& log, const Event& event) {
   // The log has the lines of the nodes, the fault, the death and the finding that these events
   // repeat.
   if (event.source == event_source::kConsole || event.source == event_source::kTrace ||
-      event.is(event_type::kLinkPolicy) || event.is(event_type::kDomainSuspended) ||
-      event.is(event_type::kPowerOff) || event.is(event_type::kAudit))
+      event.is(event_type::kLinkPolicy) || event.is(event_type::kDomainIoError) ||
+      event.is(event_type::kDomainSuspended) || event.is(event_type::kPowerOff) ||
+      event.is(event_type::kAudit))
     return;
   const TimelineSymbol symbol = timeline_symbol_of(event);
   if (symbol == TimelineSymbol::hidden) return;
