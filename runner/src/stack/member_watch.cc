@@ -63,7 +63,7 @@ std::string MemberWatch::options(const Node& node) const {
 void MemberWatch::start_again(Node& node) {
   // A named pipe leaves the PID of o2member in $!. The copy to syslog is for the log of the case.
   node.sh(fmt::format(
-      "rm -f {3}; mkfifo {3}; setsid sh -c 'tee -a {1} <{3} | busybox logger -t o2member' </dev/null >/dev/null 2>&1 &\n"
+      "rm -f {3}; mkfifo {3}; setsid sh -c 'echo -1000 >/proc/self/oom_score_adj; tee -a {1} <{3} | busybox logger -t o2member' </dev/null >/dev/null 2>&1 &\n"
       "setsid o2member watch {0} </dev/null >{3} 2>&1 & echo $! >{2}",
       options(node), kWatchLogFile, kWatchPidFile, kWatchLogPipe));
 }
