@@ -1,0 +1,57 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Tests the log of a case, the summary of a failure, the dates, and the files of `o2lab down` on nodes.
+# Usage: O2LAB=build/o2lab [KERNEL=debian] runner/tests/nodes/case_log_test.sh
+set -euo pipefail
+
+# shellcheck source=runner/tests/lib/lib.sh
+source "$(dirname "$0")/../lib/lib.sh"
+export O2LAB_ROOT=$repository
+unset GTEST_TOTAL_SHARDS GTEST_SHARD_INDEX
+trap 'kill_lab_processes; rm -rf "$tmp" "$rt"' EXIT
+limit=900
+run=$tmp/results/latest
+options=(--kernel "${KERNEL:-debian}" --accel tcg --results "$tmp/results")
+
+cat >"$tmp/mount.sh" <<'END'
+# Nodes: 2
+# Clock: auto
+sleep 300
+node2 umount /mnt
+node2 mount -i -t ocfs2 -o nosuch /dev/shared0 /mnt
+END
+cat >"$tmp/fence.sh" <<'END'
+# Nodes: 2
+# Fs: gfs2
+# Clock: auto
+node2 'echo kept >/mnt/file; sync; logger -t app last words'
+sleep 1
+fault kill node2
+expect kept node1 cat /mnt/file
+END
+lab run "${options[@]}" --jobs 1 --bundles 0 "$tmp/mount.sh" "$tmp/fence.sh" >"$tmp/out" 2>&1 || true
+sed 's/^/# /' "$tmp/out"
+now=$(date -u +%FT%T.%6NZ)
+for file in "$tmp/out" "$run/summary.md" "$run/junit.xml" "$run/index.html"; do
+  check "${file##*/} has the error of mount" grep -q 'with exit 32: mount: /mnt: wrong fs type' "$file"
+  check "${file##*/} has the kernel's reason" grep -q '| node2 kernel: .*nosuch' "$file"
+done
+check 'the audits add no noise' test "$(grep -c 'buggy \|seq_read' "$(case_dir "$run" Script.Mount)/case.log")" = 0
+for line in 'node2  app: last words' 'node2  fault: power cut' 'node1  corosync: .*Members left' 'node1  dlm_controld: .*fence' \
+  'node1  kernel: gfs2: .*jid=.: Done'; do
+  check "the log has /$line/" grep -q "$line" "$(case_dir "$run" Script.Fence)/case.log"
+done
+latest=$(grep -ohE '"[0-9-]{10}T[0-9:]{8}' "$run"/*.{json,jsonl,xml} | tr -d '"' | sort | tail -n 1)
+check 'no date is in the future' test "$latest" '<' "$now"
+
+id=$(lab up two-node "${options[@]}" | sed -n 's/^o2lab: lab \([^ ]*\) .* is up$/\1/p')
+check 'report names down while the lab runs' grep -q 'o2lab down' <(lab report "$run" 2>&1)
+lab fault --lab "$id" kill node2 >/dev/null
+lab exec --lab "$id" node1 -- 'until dmesg | grep -q "End replay journal"; do sleep 1; done'
+check 'down names the report' grep -q 'report: .*index.html' <(lab down --lab "$id")
+for file in case.log node1.dmesg timing.json; do check "down leaves $file" test -s "$run/by-hand/$file"; done
+check 'report reads an interactive lab' lab report "$run"
+check 'its page has the log' grep -q 'node1  kernel: ocfs2: End replay journal' "$run/index.html"
+check_no_leftovers 'logs'
+
+summary
