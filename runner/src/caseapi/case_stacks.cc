@@ -154,6 +154,15 @@ std::string stored_topology_name(const std::string& run_topology) {
   return run_topology == kAutoTopology ? kKernelDefaultsTopology : run_topology;
 }
 
+static void reject_settings_of_other_stacks(const CaseSpec& spec, const StackRow& stack) {
+  const bool has_dlm = !stack.o2cb;
+  for (const auto& [name, applies] : {std::pair("DlmProtocol", has_dlm),
+                                      std::pair("CorosyncLinks", has_dlm || has_pacemaker(stack.mounted))})
+    if (const SettingValue* value = last_value_of(spec.settings, name); value != nullptr && !applies)
+      fail(ErrorKind::input, "{}: has no effect on the stack {}: use `# Stack: dlm`", value->place,
+           stack.name);
+}
+
 Topology topology_of_case(const CaseSpec& spec, const std::string& run_topology) {
   Topology topology = find_topology(effective_topology_name(spec, run_topology));
   if (spec.fence_method != FenceMethod::reset) topology.fence_method = spec.fence_method;
@@ -168,6 +177,7 @@ Topology topology_of_case(const CaseSpec& spec, const std::string& run_topology)
   topology.require(spec.requirements);
   if (const std::string error = stack_error(topology.stack, topology.file_system); !error.empty())
     fail(ErrorKind::input, "{}.{}: {}", spec.suite, spec.name, error);
+  reject_settings_of_other_stacks(spec, stack_of(topology));
   if (!spec.storage.empty()) topology.storage = spec.storage;
   if (const std::string error = case_storage_error(spec, topology.storage, topology.format); !error.empty())
     fail(ErrorKind::input, "{}.{}: {}", spec.suite, spec.name, error);

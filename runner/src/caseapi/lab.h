@@ -3,6 +3,7 @@
 // faults, waits for events and checks the outcome.
 #pragma once
 
+#include <list>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -177,6 +178,10 @@ class Lab {
     return apply_link_policy(links, policy);
   }
 
+  /// Makes the power switch hold or refuse fence requests until the guard is destroyed. Of overlapping
+  /// faults, the most recent applies.
+  [[nodiscard]] Undo fault_power_switch(HostPower::Supply supply);
+
   // The following faults affect a whole node; see fault/node_fault.h. If a fault will kill the node, call
   // expect_fence() first.
   /// Pauses the node until the guard is destroyed.
@@ -303,6 +308,7 @@ class Lab {
   const Schedule* const replayed_schedule_;
   /// The paths of the active faults that fail requests, by node and volume. 0 means all paths.
   std::map<std::pair<int, int>, std::multiset<int>> failing_paths_;
+  std::list<HostPower::Supply> power_switch_faults_;  ///< oldest first
   LinkFaults link_faults_{[this](int from, int to, const LinkPolicy& policy) {
     cluster_.network().set_policy(from, to, policy);
   }};

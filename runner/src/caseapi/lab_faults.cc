@@ -1,10 +1,20 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The methods of Lab that inject faults into a whole node: pause, CPU, memory, clock and crash faults.
+// The methods of Lab that inject faults into a whole node: pause, CPU, memory, clock, power and crash faults.
 #include "caseapi/lab.h"
 #include "fault/cpu_throttle.h"
 #include "fault/node_fault.h"
 
 namespace o2lab {
+
+Undo Lab::fault_power_switch(HostPower::Supply supply) {
+  if (faults_disabled_) return Undo(nullptr);
+  cluster_.host_power().set(supply);
+  return fault_guard([this, fault = power_switch_faults_.insert(power_switch_faults_.end(), supply)] {
+    power_switch_faults_.erase(fault);
+    cluster_.host_power().set(power_switch_faults_.empty() ? HostPower::Supply::works
+                                                           : power_switch_faults_.back());
+  });
+}
 
 Undo Lab::pause(Node& node) {
   if (faults_disabled_) return Undo(nullptr);

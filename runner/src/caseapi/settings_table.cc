@@ -10,6 +10,7 @@
 #include "cluster/node_name.h"
 #include "cluster/requirements_text.h"
 #include "kernel/kernel_ref.h"
+#include "net/corosync_links.h"
 #include "stack/file_systems.h"
 #include "stack/o2cb_import.h"
 #include "stack/stack.h"
@@ -97,6 +98,10 @@ void set_cluster_name(const SettingValue& value, Topology& out) {
         value,
         fmt::format("\"{}\" is not 1 to 16 letters and digits, as the on-disk format requires", value.text));
   out.cluster = value.text;
+}
+
+void set_dlm_protocol(const SettingValue& value, Topology& out) {
+  out.dlm_protocol = choice_of(value, {"tcp", "sctp"});
 }
 
 void set_node_image(const SettingValue& value, Topology& out) {
@@ -341,10 +346,18 @@ const std::vector<Setting>& all_settings() {
           [](const SettingValue& v, Topology& t) { t.reconnect_delay = duration_of(v, 50ms, 600s); }),
       topology_setting("dlm.token", TomlType::time,
                        [](const SettingValue& v, Topology& t) { t.token = duration_of(v, 1s, 120s); }),
-      topology_setting("dlm.protocol", TomlType::string,
-                       [](const SettingValue& v, Topology& t) {
-                         t.dlm_protocol = choice_of(v, {"tcp", "sctp"});
-                       }),
+      {.name = "DlmProtocol",
+       .toml_key = "dlm.protocol",
+       .to_topology = set_dlm_protocol,
+       .default_text = "tcp",
+       .mistake = kAnyValue},
+      {.name = "CorosyncLinks",
+       .toml_key = "dlm.links",
+       .toml_type = TomlType::integer,
+       .to_topology = [](const SettingValue& v,
+                         Topology& t) { t.corosync_links = number_of(v, 1, kMaxCorosyncLinks); },
+       .default_text = "1",
+       .mistake = kAnyValue},
 
       {.name = "Guards",
        .to_case = [](const SettingValue& v, CaseSpec& c) { c.guards = v.text; },

@@ -6,6 +6,7 @@
 
 #include "base/toml_reader.h"
 #include "cluster/requirements_text.h"
+#include "net/corosync_links.h"
 #include "storage/mkfs_options.h"
 
 namespace o2lab {
@@ -30,7 +31,7 @@ void Topology::require(const Requirements& more) {
 }
 
 std::string node_address(int node) {
-  return fmt::format("10.77.0.{}", node);
+  return corosync_link_prefix(0) + std::to_string(node);
 }
 
 void to_json(nlohmann::json& out, const Topology& t) {
@@ -66,6 +67,7 @@ void to_json(nlohmann::json& out, const Topology& t) {
   out["cluster"]["stack"] = t.stack;
   out["disk"]["file_system"] = t.file_system;
   out["dlm"] = {{"token", format_toml_duration(t.token)}, {"protocol", t.dlm_protocol}};
+  if (t.corosync_links > 1) out["dlm"]["links"] = t.corosync_links;
 }
 
 }  // namespace o2lab

@@ -71,6 +71,7 @@ struct Topology {
 
   Duration token = 5s;               ///< [dlm] token: corosync's token timeout, 1 s..2 min
   std::string dlm_protocol = "tcp";  ///< [dlm] protocol: tcp or sctp
+  int corosync_links = 1;            ///< [dlm] links: 1 or 2; see net/corosync_links.h
 
   /// [heartbeat] dead_threshold: a number of samples, 3..254. o2hb_dead_threshold_set() silently ignores
   /// values below 3. With 3, the negotiation timer equals the 2 s heartbeat period, and every heartbeat

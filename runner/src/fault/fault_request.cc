@@ -34,7 +34,11 @@ static std::vector<FaultKind> build_fault_kind_table() {
       {"cut", Target::link, "drop all frames", "", true},
       {"drop", Target::link, "drop --percent of the frames", "--percent", true},
       {"delay", Target::link, "delay frames --by, plus or minus --jitter", "--by", true},
-      {"reset-connections", Target::link, "answer TCP segments with a reset", "", true},
+      {"reset-connections", Target::link, "turn TCP segments into resets for their receiver; see --both-ends",
+       "", true},
+      {"fence-hang", Target::all, "keep fence requests waiting at the power switch until the fault ends", "",
+       true},
+      {"fence-fail", Target::all, "make the power switch refuse fence requests", "", true},
       {"hold", Target::all, "hold the message that --before names, and those that follow it", "--before",
        true},
       {"wait", Target::all, "wait at most --by for the next trigger, and print its node", "--by", false},
@@ -128,6 +132,13 @@ const FaultKind& validate_fault_request(const FaultRequest& request) {
     fail(ErrorKind::input, "fault {}: --size applies only to `o2lab fault disk-grow`", request.name);
   if (kind->target != Target::link && request.one_way)
     fail(ErrorKind::input, "fault {}: --one-way applies only to network link faults", request.name);
+  if (request.both_ends && request.name != "reset-connections")
+    fail(ErrorKind::input, "fault {}: --both-ends applies only to the fault reset-connections", request.name);
+  if (request.corosync_link && request.name != "cut")
+    fail(ErrorKind::input, "fault {}: --link applies only to the fault cut", request.name);
+  if (request.is_fence_fault() && (request.by || request.percent))
+    fail(ErrorKind::input, "fault {}: --by and --percent have no effect: --for limits this fault",
+         request.name);
   if (request.no_mount && request.name != "power-on" && request.name != "reset")
     fail(ErrorKind::input, "fault {}: --no-mount applies only to the faults power-on and reset",
          request.name);
@@ -168,8 +179,10 @@ const FaultKind& validate_fault_request(const FaultRequest& request) {
 
 LinkPolicy link_policy_of(const FaultRequest& request) {
   LinkPolicy out;
-  out.drop = request.name == "cut";
+  out.drop = request.name == "cut" && !request.corosync_link;
+  if (request.corosync_link) out.cut_corosync_links = 1U << *request.corosync_link;
   out.reset = request.name == "reset-connections";
+  out.reset_sender = request.both_ends;
   if (request.name == "drop") out.loss = *request.percent / 100;
   if (request.name == "delay") {
     out.delay = *request.by;
@@ -204,6 +217,8 @@ std::string text_of(const FaultRequest& request) {
   if (!request.audit.empty()) out += " " + request.audit;
   if (!request.text.empty()) out += fmt::format(" \"{}\"", request.text);
   if (request.one_way) out += ", one way";
+  if (request.both_ends) out += ", both ends";
+  if (request.corosync_link) out += fmt::format(", link {}", *request.corosync_link);
   if (request.by) out += ", by " + human(*request.by);
   if (request.jitter) out += ", jitter " + human(*request.jitter);
   if (request.percent) out += fmt::format(", {} %", *request.percent);
@@ -231,6 +246,8 @@ void to_json(nlohmann::json& out, const FaultRequest& r) {
   if (r.trigger != FaultTrigger()) out["trigger"] = r.trigger;
   if (!r.victim.empty()) out["victim"] = r.victim;
   if (r.size) out["size"] = *r.size;
+  if (r.both_ends) out["both_ends"] = true;
+  if (r.corosync_link) out["link"] = *r.corosync_link;
   if (r.no_mount) out["no_mount"] = true;
   if (r.one_of) out["one_of"] = true;
   if (!r.audit.empty()) out["audit"] = r.audit;
@@ -261,6 +278,8 @@ void from_json(const nlohmann::json& in, FaultRequest& r) {
   r.duration = duration("for_ns");
   r.trigger = in.value("trigger", FaultTrigger());
   r.victim = in.value("victim", "");
+  r.both_ends = in.value("both_ends", false);
+  if (in.contains("link")) r.corosync_link = in["link"].get<int>();
   r.no_mount = in.value("no_mount", false);
   r.cause = in.value("cause", "");
   r.one_of = in.value("one_of", false);

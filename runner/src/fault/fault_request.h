@@ -44,8 +44,11 @@ struct FaultRequest {
   std::string text = {};
   FaultTrigger trigger = {};  ///< for kill and hold; a kill without FaultTrigger::kind happens at once
   std::string victim = {};    ///< for a kill with a trigger: the name of a NodeRole, instead of `nodes`
+  bool both_ends = false;     ///< for reset-connections: the sender of a segment gets a reset too
+  std::optional<int> corosync_link = {};  ///< for cut: the only link of corosync that is cut
 
   bool has_trigger() const { return !trigger.kind.empty(); }
+  bool is_fence_fault() const { return name == "fence-hang" || name == "fence-fail"; }
 };
 
 /// One kind of fault, with its target, its help text and its required option.

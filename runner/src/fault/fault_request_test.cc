@@ -71,5 +71,22 @@ TEST(FaultRequest, RoundTripsThroughJson) {
   EXPECT_EQ(text_of(back), "disk-rate node2 node3, 65536 bytes a second, all but heartbeat");
 }
 
+TEST(FaultRequest, BothEndsAndLinkBelongToTheirFaults) {
+  const auto policy = [](const FaultRequest& request) {
+    return text_of(link_policy_of(nlohmann::json(request).get<FaultRequest>()));
+  };
+  EXPECT_EQ(policy({.name = "reset-connections"}), "reset");
+  EXPECT_EQ(policy({.name = "reset-connections", .both_ends = true}), "reset both ends");
+  EXPECT_EQ(policy({.name = "cut", .corosync_link = 0}), "drop on link 0");
+  EXPECT_THAT(refused({.name = "cut", .nodes = {2}, .both_ends = true}), HasSubstr("--both-ends applies"));
+  EXPECT_THAT(refused({.name = "pause", .nodes = {2}, .corosync_link = 1}), HasSubstr("--link applies"));
+}
+
+TEST(FaultRequest, FenceFaultsTakeOnlyADuration) {
+  EXPECT_EQ(refused({.name = "fence-hang", .duration = 20s}), "accepted");
+  EXPECT_THAT(refused({.name = "fence-hang", .by = 20s}), HasSubstr("--for limits"));
+  EXPECT_THAT(refused({.name = "fence-fail", .nodes = {2}}), HasSubstr("do not name a node"));
+}
+
 }  // namespace fault_request_test
 }  // namespace o2lab

@@ -28,11 +28,16 @@ void LinkFaults::end(size_t fault) {
 void LinkFaults::update_link_policies(const Links& links) const {
   for (const auto& link : links) {
     LinkPolicy wanted;
+    unsigned cut_links = 0;
     for (const Fault& fault : faults_) {
       if (std::find(fault.links.begin(), fault.links.end(), link) == fault.links.end()) continue;
+      const unsigned own_cuts = fault.policy.cut_corosync_links;
+      cut_links |= own_cuts;
+      if (own_cuts != 0 && fault.policy == LinkPolicy{.cut_corosync_links = own_cuts}) continue;
       wanted = fault.policy;
       if (wanted.drop && wanted.match == LinkPolicy::Match::all) break;
     }
+    wanted.cut_corosync_links = cut_links;
     set_(link.first, link.second, wanted);
   }
 }

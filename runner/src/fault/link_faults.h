@@ -13,7 +13,7 @@ namespace o2lab {
 
 /// The active network faults. If several affect the same link, a fault that drops every frame (a cut cable)
 /// takes precedence; otherwise the most recent fault does. When a fault ends, the policy is recomputed from
-/// the remaining ones.
+/// the remaining ones. Cuts of single corosync links add to each other and to the other faults.
 class LinkFaults {
  public:
   /// Directed links, each as {from, to}.

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "net/corosync_links.h"
 #include "net/tcp_reset.h"
 #include "net/tcp_segment.h"
 
@@ -31,7 +32,7 @@ std::string FrameDecision::text() const {
   }
   std::string out;
   const auto add = [&](const std::string& part) { out += (out.empty() ? "" : ", ") + part; };
-  if (reset) add("reset by policy");
+  if (reset) add(reply.empty() ? "reset by policy" : "reset at both ends by policy");
   if (flipped_bit) add(fmt::format("corrupted in bit {}", *flipped_bit));
   if (copies == 2) add("duplicated");
   if (wait[0] > 0s) add(fmt::format("delayed {:.3f} ms", to_seconds(wait[0]) * 1000));
@@ -92,19 +93,24 @@ std::optional<Duration> Link::enqueue_rate_limited(size_t size, TimePoint now) {
 
 FrameDecision Link::decide(Frame frame, TimePoint now, bool may_reorder) {
   FrameDecision fate;
-  if (!policy_applies_to(frame)) return fate;
   const auto drop = [&](FrameDecision::Dropped reason, uint64_t& count) {
     ++count;
     fate.dropped = reason;
     fate.copies = 0;
     return fate;
   };
+  if (policy_.cut_corosync_links != 0)
+    if (const std::optional<int> link = corosync_link_of(frame);
+        link && (policy_.cut_corosync_links >> *link & 1) != 0)
+      return drop(FrameDecision::Dropped::by_policy, stats.dropped_by_policy);
+  if (!policy_applies_to(frame)) return fate;
   if (policy_.drop) return drop(FrameDecision::Dropped::by_policy, stats.dropped_by_policy);
   if (policy_.reset) {
     fate.bytes = as_tcp_reset(frame);
     fate.reset = !fate.bytes.empty();
     if (fate.reset) {
       ++stats.reset_by_policy;
+      if (policy_.reset_sender) fate.reply = tcp_reset_for_sender(frame);
       return fate;
     }
   }

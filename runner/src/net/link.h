@@ -48,6 +48,7 @@ struct FrameDecision {
   /// delay of the frame and of its duplicate, if any; 0 means forwarded at once
   std::array<Duration, 2> wait{};
   std::vector<std::byte> bytes;  ///< the changed frame; empty: the frame is unchanged
+  std::vector<std::byte> reply;  ///< a frame that the switch returns to the sender; empty: none
 
   /// Describes the effect for a packet capture, such as "dropped by policy" or "delayed 12.345 ms,
   /// duplicated". Returns an empty string for an unaffected frame.

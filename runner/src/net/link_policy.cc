@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/error.h"
+#include "net/corosync_links.h"
 
 namespace o2lab {
 
@@ -61,6 +62,8 @@ void check(const LinkPolicy& policy) {
 void to_json(nlohmann::json& out, const LinkPolicy& policy) {
   out = {{"drop", policy.drop}};
   if (policy.reset) out["reset"] = true;
+  if (policy.reset_sender) out["reset_sender"] = true;
+  if (policy.cut_corosync_links != 0) out["cut_corosync_links"] = policy.cut_corosync_links;
   for (const auto& [name, value] : kProbabilities)
     if (policy.*value > 0) out[name] = policy.*value;
   if (policy.rate > 0) {
@@ -79,7 +82,9 @@ std::string text_of(const LinkPolicy& policy) {
   std::string out;
   const auto add = [&](const std::string& part) { out += (out.empty() ? "" : ", ") + part; };
   if (policy.drop) add("drop");
-  if (policy.reset) add("reset");
+  for (int link = 0; link < kMaxCorosyncLinks; ++link)
+    if ((policy.cut_corosync_links >> link & 1) != 0) add(fmt::format("drop on link {}", link));
+  if (policy.reset) add(policy.reset_sender ? "reset both ends" : "reset");
   for (const auto& [name, value] : kProbabilities)
     if (policy.*value > 0) add(fmt::format("{} {:g} %", name, 100 * policy.*value));
   if (policy.rate > 0) add(fmt::format("rate {:g} B/s, queue {} B", policy.rate, policy.queue));

@@ -44,6 +44,11 @@ struct LinkPolicy {
   Match match = Match::all;
   uint16_t port = 7777;  ///< the TCP port for Match::tcp_port and Match::first_syn; the default is o2net's
 
+  bool reset_sender = false;  ///< with `reset`: the sender of a segment gets a reset too
+  /// Bit N drops the frames of corosync's link N (net/corosync_links.h), before any other fault and whatever
+  /// `match` is.
+  unsigned cut_corosync_links = 0;
+
   bool operator==(const LinkPolicy&) const = default;
   /// Returns whether any fault of this policy uses random numbers.
   bool uses_randomness() const;

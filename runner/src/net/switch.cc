@@ -288,6 +288,11 @@ void Switch::apply_policy(size_t in, size_t to, Frame frame, TimePoint now, std:
     if (const std::string text = fate.text(); !text.empty())
       comment += fmt::format("{}{} to node{}", comment.empty() ? "" : ", ", text, ports_[to]->node);
   if (fate.copies == 0) return;
+  // A flooded frame may be meant for a node whose link has no fault.
+  if (!fate.reply.empty() && macs_.find(destination_of(frame)) != nullptr) {
+    const Frame reply(fate.reply);
+    send(ports_[to]->links[in].link, in, {&reply, 1});
+  }
   const bool is_modified = !fate.bytes.empty();
   if (fate.reordered) {
     state.reordered_due = now + fate.wait[0];

@@ -180,5 +180,27 @@ TEST(SwitchFaults, EndsWhileFramesAreHeld) {
   });
 }
 
+TEST_F(TwoNodes, SenderIsResetOnlyOnRequest) {
+  constexpr size_t kFlagsOffset = 47;
+  for (const bool both_ends : {false, true}) {
+    switch_.set_policy(1, 2, {.reset = true, .reset_sender = both_ends});
+    one_.send(tcp_frame(7777, 40000, kAck));
+    EXPECT_EQ(two_.receive().at(kFlagsOffset), 0x14);
+    EXPECT_EQ(switch_.pair_stats(2, 1).frames, both_ends ? 2U : 1U);
+  }
+  EXPECT_EQ(one_.receive().at(kFlagsOffset), 0x14);
+}
+
+TEST_F(TwoNodes, CutOfOneCorosyncLinkSparesTheOther) {
+  std::array frames{tcp_frame(1, 2, kAck), tcp_frame(1, 2, kAck)};
+  frames[1][31] = 78;  // to 10.78.0.2
+  for (const unsigned link : {0U, 1U}) {
+    switch_.set_policy(1, 2, {.cut_corosync_links = 1U << link});
+    one_.send(frames.at(link));
+    one_.send(frames.at(1 - link));
+    EXPECT_EQ(two_.receive(), frames.at(1 - link));
+  }
+}
+
 }  // namespace switch_fault_test
 }  // namespace o2lab

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "net/tcp_reset.h"
 
+#include <algorithm>
+
 #include "net/tcp_segment.h"
 
 namespace o2lab {
@@ -13,6 +15,26 @@ std::vector<std::byte> as_tcp_reset(Frame frame) {
   out[tcp + 12] = std::byte{5 << 4};  // header length in 32-bit words: no options
   out[tcp + 13] = std::byte{0x14};    // RST, ACK
   for (size_t i = 14; i < kTcpHeaderSize; ++i) out[tcp + i] = std::byte{0};
+  update_length_and_checksums(out, tcp);
+  return out;
+}
+
+std::vector<std::byte> tcp_reset_for_sender(Frame frame) {
+  const std::optional<TcpSegment> segment = parse_tcp_segment(frame);
+  if (!segment || segment->has_reset()) return {};
+  const size_t tcp = segment->tcp_header_offset;
+  std::vector<std::byte> out = as_tcp_reset(frame);
+  const auto swap_with_next = [&](size_t offset, size_t size) {
+    std::swap_ranges(&out[offset], &out[offset + size], &out[offset + size]);
+  };
+  const auto put32 = [&](size_t offset, size_t value) {
+    for (size_t i = 0; i < 4; ++i) out[offset + i] = static_cast<std::byte>(value >> (24 - 8 * i) & 0xff);
+  };
+  swap_with_next(0, 6);                     // Ethernet addresses
+  swap_with_next(kIpHeaderOffset + 12, 4);  // IP addresses
+  swap_with_next(tcp, 2);                   // ports
+  put32(tcp + 4, segment->has_ack() ? segment->acknowledged : 0);
+  put32(tcp + 8, segment->sequence + segment->payload.size() + (segment->has_syn() ? 1 : 0));
   update_length_and_checksums(out, tcp);
   return out;
 }

@@ -13,4 +13,8 @@ namespace o2lab {
 /// that it has received everything sent before. Empty when the frame is anything else or truncated.
 std::vector<std::byte> as_tcp_reset(Frame frame);
 
+/// Returns the reset with which a host without this connection would answer the segment (RFC 9293, 3.10.7.1).
+/// Empty if the frame is no TCP segment, or is a reset itself.
+std::vector<std::byte> tcp_reset_for_sender(Frame frame);
+
 }  // namespace o2lab

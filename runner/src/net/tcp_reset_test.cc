@@ -5,6 +5,8 @@
 
 #include <initializer_list>
 
+#include "net/tcp_segment.h"
+
 namespace o2lab {
 namespace tcp_reset_test {
 
@@ -65,6 +67,22 @@ TEST(TcpReset, OnlyTcpOverIpv4IsConverted) {
   EXPECT_TRUE(with(21, 1).empty()) << "a later fragment";
   EXPECT_TRUE(with(23, 17).empty()) << "UDP";
   EXPECT_FALSE(with(14, 0x45).empty());
+}
+
+TEST(TcpReset, SenderGetsTheSequenceNumberThatItExpects) {
+  const std::vector<std::byte> reply = tcp_reset_for_sender(kSegment);
+  const TcpSegment reset = parse_tcp_segment(reply).value();
+  EXPECT_EQ(destination_of(reply), source_of(kSegment));
+  EXPECT_EQ(reset.stream(), parse_tcp_segment(kSegment).value().stream().reversed());
+  EXPECT_EQ(reset.sequence, 0x05060708U);
+  EXPECT_TRUE(reset.has_reset() && has_valid_checksums(reply, reset));
+  EXPECT_TRUE(tcp_reset_for_sender(reply).empty()) << "a reset is never answered";
+}
+
+TEST(TcpReset, RefusalAcknowledgesTheSyn) {
+  std::vector<std::byte> syn(kSegment.begin(), kSegment.end() - 3);
+  syn[47] = std::byte{0x02};
+  EXPECT_EQ(parse_tcp_segment(tcp_reset_for_sender(syn)).value().acknowledged, 0x01020305U);
 }
 
 }  // namespace tcp_reset_test

@@ -54,6 +54,7 @@ struct TcpSegment {
 
   TcpStream stream() const { return {source_address, destination_address, source_port, destination_port}; }
   bool has_syn() const { return (flags & 0x02) != 0; }
+  bool has_reset() const { return (flags & 0x04) != 0; }
   bool has_ack() const { return (flags & 0x10) != 0; }
   bool is_initial_syn() const { return (flags & 0x12) == 0x02; }  ///< SYN without ACK
   bool uses_port(uint16_t port) const { return source_port == port || destination_port == port; }

@@ -9,6 +9,7 @@
 #include "cluster/requirements_text.h"
 #include "script/script_case.h"
 #include "script/script_header.h"
+#include "stack/corosync.h"
 #include "stack/stack.h"
 
 namespace o2lab {
@@ -141,6 +142,18 @@ TEST(Requirements, EveryStackMountsWithTheOptions) {
         for (const auto& [node, script] : step.scripts) scripts += script;
       EXPECT_THAT(scripts, HasSubstr("nodiratime")) << row.name << " " << file_system;
     }
+}
+
+TEST(ScriptRequirements, CorosyncGetsASecondLink) {
+  const auto topology = [](const char* text) { return topology_of_case(script_spec("a.sh", text), ""); };
+  const Topology two = topology("# Fs: gfs2\n# CorosyncLinks: 2\n# DlmProtocol: SCTP\n");
+  EXPECT_EQ(two.dlm_protocol, "sctp");
+  EXPECT_THAT(stack_config::corosync(two, 2, 5s),
+              HasSubstr("ring0_addr: 10.77.0.2\n    ring1_addr: 10.78.0.2\n  }"));
+  EXPECT_EQ(topology("# Stack: pacemaker\n# CorosyncLinks: 2\n").corosync_links, 2);
+  EXPECT_THAT(input_error_of([&] { topology("# CorosyncLinks: 3\n"); }), HasSubstr("from 1 to 2"));
+  for (const char* text : {"# CorosyncLinks: 2\n", "# Stack: pacemaker\n# DlmProtocol: sctp\n"})
+    EXPECT_THAT(input_error_of([&] { topology(text); }), HasSubstr("has no effect on the stack"));
 }
 
 }  // namespace script_requirements_test

@@ -264,8 +264,9 @@ StackRow dlm_stack() {
       .lacks = dlm_requirements_error,
       .settings =
           [](const Topology& topology) {
-            return fmt::format("{} on {}, token {}, {}", topology.file_system, topology.stack,
-                               format_toml_duration(topology.token), topology.dlm_protocol);
+            return fmt::format("{} on {}, token {}, {}{}", topology.file_system, topology.stack,
+                               format_toml_duration(topology.token), topology.dlm_protocol,
+                               topology.corosync_links > 1 ? ", two links" : "");
           },
       .views_script = kDlmMembershipViewScript,
       .lockspaces_script =

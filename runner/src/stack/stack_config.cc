@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "console/syslog_line.h"
+#include "net/corosync_links.h"
 #include "stack/o2cb_script.h"
 #include "stack/pacemaker.h"
 
@@ -21,16 +22,25 @@ std::string corosync(const Topology& topology, int nodes, Duration token) {
       "  logfile: /var/log/corosync/corosync.log\n}}\n"
       "nodelist {{\n",
       topology.cluster, token / 1ms, nodes == 2 ? "  two_node: 1\n" : "");
-  for (int node = 1; node <= nodes; ++node)
-    text += fmt::format("  node {{\n    name: node{0}\n    nodeid: {0}\n    ring0_addr: {1}\n  }}\n", node,
-                        o2cb_script::address(node));
+  for (int node = 1; node <= nodes; ++node) {
+    text += fmt::format("  node {{\n    name: node{0}\n    nodeid: {0}\n", node);
+    for (int link = 0; link < topology.corosync_links; ++link)
+      text += fmt::format("    ring{}_addr: {}{}\n", link, corosync_link_prefix(link), node);
+    text += "  }\n";
+  }
   return text + "}\n";
 }
 
 std::string start_corosync(const Topology& topology, int nodes, Duration token) {
-  return std::string(kStartSyslogScript) +
-         "set -e\nmkdir -p /etc/corosync /var/lib/corosync /var/log/corosync\n" +
-         write_file_command("/etc/corosync/corosync.conf", corosync(topology, nodes, token)) + "corosync\n";
+  std::string script = std::string(kStartSyslogScript) +
+                       "set -e\nmkdir -p /etc/corosync /var/lib/corosync /var/log/corosync\n";
+  // ip prints "2: eth0 inet 10.77.0.3/24 …".
+  for (int link = 1; link < topology.corosync_links; ++link)
+    script +=
+        fmt::format("set -- $(ip -oneline address show to {}0/24)\nip address replace {}${{4##*.}} dev $2\n",
+                    corosync_link_prefix(0), corosync_link_prefix(link));
+  return script + write_file_command("/etc/corosync/corosync.conf", corosync(topology, nodes, token)) +
+         "corosync\n";
 }
 
 std::string pacemaker_files(const std::string& fencing) {

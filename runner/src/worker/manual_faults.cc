@@ -80,12 +80,26 @@ void ManualFaults::inject_one_shot_fault(const FaultRequest& request, Node& node
 
 std::vector<Undo> ManualFaults::inject_until_healed(const FaultRequest& request, const FaultKind& kind) {
   std::vector<Undo> out;
+  if (request.is_fence_fault()) {
+    if (!lab_.topology().host_power)
+      fail(
+          ErrorKind::input,
+          "fault {}: no node of this cluster fences through the power switch: use the stack dlm, controld or pacemaker",
+          request.name);
+    out.push_back(lab_.fault_power_switch(request.name == "fence-hang" ? HostPower::Supply::holds
+                                                                       : HostPower::Supply::refuses));
+    return out;
+  }
   if (kind.target == FaultKind::Target::disk) {
     out.push_back(lab_.fault_disk(lab_.nodes(NodeSet(request.nodes.begin(), request.nodes.end())),
                                   disk_fault_of(request)));
     return out;
   }
   if (kind.target == FaultKind::Target::link) {
+    if (request.corosync_link && lab_.topology().corosync_links == 1)
+      fail(
+          ErrorKind::input,
+          "fault cut --link: the cluster has only one link: add `# CorosyncLinks: 2`, or dlm.links to the topology");
     const int node = request.nodes.front();
     NodeSet peers(request.nodes.begin() + 1, request.nodes.end());
     if (peers.empty()) peers = numbers_of(lab_.nodes());
@@ -203,6 +217,10 @@ std::string ManualFaults::inject_fault(const FaultRequest& request, const UserIn
     return text_of(request);
   }
   const bool boots = request.name == "power-on";
+  for (const ActiveFault& one : active_faults_)
+    if (one.request.is_fence_fault() && (boots || request.name == "reset") && !lab_.has_o2cb())
+      fail(ErrorKind::input, "fault {}: a node boots only after its fence, which {} prevents: {}",
+           request.name, one.request.name, caller.command(fmt::format("heal {}", one.number)));
   for (const int number : request.nodes) {
     const Node& node = lab_.node(number);
     if (kind.target != FaultKind::Target::link && node.running() == boots)

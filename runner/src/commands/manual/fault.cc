@@ -10,6 +10,7 @@
 #include "cluster/node_name.h"
 #include "commands/manual/lab_state.h"
 #include "fault/fault_request.h"
+#include "net/corosync_links.h"
 #include "worker/lab_control.h"
 #include "worker/lab_record.h"
 
@@ -130,6 +131,10 @@ int fault_command(Args& args) {
       .in_range(1, 1 << 20);
   args.add_flag("--one-way", request.one_way,
                 "For a network fault: affect only the Ethernet frames that the node sends");
+  args.add_flag("--both-ends", request.both_ends,
+                "For reset-connections: also reset the sender of a segment, which otherwise stays connected");
+  args.add("--link", request.corosync_link, "For cut, if corosync has two links: cut only link 0 or 1")
+      .in_range(0, kMaxCorosyncLinks - 1);
   args.add_flag("--reads", request.reads, "Affect only reads");
   args.add_flag("--writes", request.writes, "Affect only writes, trims and zeroes");
   args.add_flag("--heartbeat", request.heartbeat, "Affect only the heartbeat region");
