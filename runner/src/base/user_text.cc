@@ -3,9 +3,11 @@
 
 #include <iconv.h>
 
+#include <algorithm>
 #include <cstdint>
 
 #include "base/error.h"
+#include "base/strings.h"
 
 namespace o2lab {
 
@@ -47,6 +49,27 @@ std::string read_user_text_file(const fs::path& file) try {
   return normalize_user_text(read_file(file));
 } catch (const Error& unreadable) {
   throw Error(ErrorKind::input, unreadable.what());
+}
+
+std::string with_plain_spaces_and_quotes(std::string text) {
+  constexpr std::pair<std::string_view, std::string_view> kPlain[] = {
+      {"\u00a0", " "}, {"\u201c", "\""}, {"\u201d", "\""}, {"\u2018", "'"}, {"\u2019", "'"}};
+  for (const auto& [fancy, plain] : kPlain)
+    for (size_t at = 0; (at = text.find(fancy, at)) != std::string::npos;)
+      text.replace(at, fancy.size(), plain);
+  return text;
+}
+
+std::vector<std::string> read_typed_lines(const fs::path& file) {
+  constexpr uintmax_t kMaxBytes = 1 << 20;
+  if (std::error_code error; fs::file_size(file, error) > kMaxBytes && !error)
+    fail(ErrorKind::input, "{}: the file is larger than 1 MiB: check that it is the right file",
+         file.native());
+  std::string text = with_plain_spaces_and_quotes(read_user_text_file(file));
+  if (text.find('\0') != std::string::npos)
+    fail(ErrorKind::input, "{}: the file contains a NUL: save it as UTF-8 text", file.native());
+  std::ranges::replace(text, '\r', '\n');
+  return split_lines(text);
 }
 
 }  // namespace o2lab

@@ -74,7 +74,8 @@ XfstestsOptions::XfstestsOptions(Args& args) {
       .comma_separated();
   add_list("-x,--exclude-group", filter_.excluded_groups, "GROUP", "Omit the tests of these groups")
       .comma_separated();
-  add_list("-E,--exclude-file", filter_.exclude_files, "FILE", "Omit the tests in this file, one per line")
+  add_list("-E,--exclude-file", filter_.exclude_files, "FILE",
+           "Omit the tests in this file: names, patterns and -g GROUP")
       .existing_file();
   args.add("--sample", filter_.sample_size, "Run only N of the selected tests, which --seed determines")
       .in_range(1, 100000)

@@ -60,9 +60,9 @@ std::vector<std::string> read_o2cb_lines(const fs::path& file) {
   if (error) fail(ErrorKind::input, "{}: no such topology file ({})", file.native(), error.message());
   if (bytes > kMaxO2cbFileBytes)
     fail(ErrorKind::input, "{}: the file is too large for a topology", file.native());
-  std::vector<std::string> lines = split_lines(read_user_text_file(file));
+  std::vector<std::string> lines = read_typed_lines(file);
   for (std::string& line : lines) {
-    line = trimmed(line.substr(0, line.find('#')), " \t>\u00a0");
+    line = trimmed(line.substr(0, line.find('#')), " \t>");
     if (line.starts_with("export ")) line = trimmed(line.substr(line.find(' ')));
   }
   return lines;

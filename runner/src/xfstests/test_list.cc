@@ -8,7 +8,7 @@
 #include "base/pattern.h"
 #include "base/sha256.h"
 #include "base/strings.h"
-#include "base/user_text.h"
+#include "xfstests/exclude_list.h"
 
 namespace o2lab {
 
@@ -25,18 +25,19 @@ void append_tests_of_directory(const fs::path& suite, const std::string& name, s
       tests.push_back({name + "/" + words.front(), {words.begin() + 1, words.end()}});
 }
 
-bool is_in_group(const Xfstest& test, const std::string& group) {
-  const size_t name_start = group.rfind('/') + 1;
-  const std::string name = group.substr(name_start);
-  return test.name.starts_with(group.substr(0, name_start)) &&
-         (name == "all" || std::ranges::count(test.groups, name) > 0);
-}
-
-bool has_name(const Xfstest& test, const std::string& pattern) {
-  return wildcard_matches(pattern, test.name) || wildcard_matches(pattern, "tests/" + test.name);
-}
-
 }  // namespace
+
+bool Xfstest::is_in_group(const std::string& group) const {
+  const size_t name_start = group.rfind('/') + 1;
+  const std::string group_name = group.substr(name_start);
+  return name.starts_with(group.substr(0, name_start)) &&
+         (group_name == "all" || std::ranges::count(groups, group_name) > 0);
+}
+
+bool Xfstest::has_name(const std::string& pattern) const {
+  return wildcard_matches(pattern, name) || wildcard_matches(pattern, "tests/" + name) ||
+         wildcard_matches(pattern, "./tests/" + name);
+}
 
 std::vector<Xfstest> select_xfstests(const fs::path& dir, const std::vector<std::string>& file_systems,
                                      const XfstestsFilter& filter) {
@@ -54,26 +55,27 @@ std::vector<Xfstest> select_xfstests(const fs::path& dir, const std::vector<std:
     append_tests_of_directory(dir, name, tests);
 
   for (const std::string& name : filter.names)
-    if (std::ranges::none_of(tests, [&](const Xfstest& test) { return has_name(test, name); }))
+    if (std::ranges::none_of(tests, [&](const Xfstest& test) { return test.has_name(name); }))
       fail(ErrorKind::input,
            "{}: xfstests has no such test for this file system: use a name like generic/001", name);
   for (const auto& [option, groups] : {std::pair("-g", &filter.groups), {"-x", &filter.excluded_groups}})
     for (const std::string& group : *groups)
-      if (std::ranges::none_of(tests, [&](const Xfstest& test) { return is_in_group(test, group); }))
+      if (std::ranges::none_of(tests, [&](const Xfstest& test) { return test.is_in_group(group); }))
         fail(ErrorKind::input, "{} {}: no test for this file system is in that group: see {}", option, group,
              (dir / "tests/generic/group.list").native());
   std::set<std::string> excluded;
-  for (const std::string& file : filter.exclude_files)
-    for (const std::string& line : split_lines(read_user_text_file(file)))
-      if (const std::vector<std::string> words = words_before_comment(line); !words.empty())
-        excluded.insert(words.front());
+  for (const std::string& file : filter.exclude_files) {
+    ExcludeList list = read_exclude_list(file, dir, tests);
+    excluded.merge(list.names);
+    for (const std::string& warning : list.warnings) fmt::print(stderr, "o2lab: warning: {}\n", warning);
+  }
 
   std::vector<std::string> groups = filter.groups;
   if (groups.empty() && filter.names.empty()) groups = {"auto"};
   std::erase_if(tests, [&](const Xfstest& test) {
-    const auto has_test = [&](const std::string& group) { return is_in_group(test, group); };
+    const auto has_test = [&](const std::string& group) { return test.is_in_group(group); };
     const bool is_named =
-        std::ranges::any_of(filter.names, [&](const std::string& name) { return has_name(test, name); });
+        std::ranges::any_of(filter.names, [&](const std::string& name) { return test.has_name(name); });
     return !(is_named || std::ranges::any_of(groups, has_test)) ||
            std::ranges::any_of(filter.excluded_groups, has_test) || excluded.contains(test.name);
   });

@@ -13,7 +13,7 @@ struct XfstestsFilter {
   std::vector<std::string> names{};            ///< generic/420, or a pattern such as generic/4??
   std::vector<std::string> groups{};           ///< -g: quick, generic/quick or all
   std::vector<std::string> excluded_groups{};  ///< -x
-  std::vector<std::string> exclude_files{};    ///< -E: files with one test name per line
+  std::vector<std::string> exclude_files{};    ///< -E: see exclude_list.h
   int sample_size = 0;                         ///< --sample: keep only this many tests; 0: all
   uint64_t seed = 0;                           ///< determines the sample
 };
@@ -21,6 +21,10 @@ struct XfstestsFilter {
 struct Xfstest {
   std::string name;  ///< such as generic/420
   std::vector<std::string> groups{};
+
+  /// Both take the forms of XfstestsFilter.
+  bool has_name(const std::string& pattern) const;
+  bool is_in_group(const std::string& group) const;
 };
 
 /// Returns the selected tests of tests/generic and of the file systems, sorted by name. Without names and

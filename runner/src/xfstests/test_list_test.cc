@@ -6,6 +6,7 @@
 
 #include "base/refusal_for_test.h"
 #include "base/temporary_dir.h"
+#include "xfstests/exclude_list.h"
 
 namespace o2lab {
 namespace test_list_test {
@@ -73,6 +74,25 @@ TEST_F(XfstestsList, BadInputIsRejected) {
   EXPECT_THAT(input_error_of([&] { select({.excluded_groups = {"auto"}}); }), HasSubstr("exclude all"));
   fs::remove(dir_.path() / "ltp/fsstress");
   EXPECT_THAT(input_error_of([&] { select({}); }), HasSubstr("run make"));
+}
+
+TEST_F(XfstestsList, ExcludeListTakesTheFormsOfTheCommandLine) {
+  for (const char* text :
+       {"generic/010 generic/011", "tests/generic/010, ./tests/generic/011", "generic/01?",
+        "-g soak\ngeneric/010 // generic/001", "# old\rgeneric/010\rgeneric/011\r",
+        "Failures: generic/010\u00a0generic/011", "* 'generic/010'\ngeneric/011: slower than generic/001"}) {
+    add_file("exclude", text);
+    EXPECT_THAT(select({.groups = {"generic/all"}, .exclude_files = {dir_.path() / "exclude"}}),
+                ElementsAre("generic/001", "generic/002"))
+        << text;
+  }
+}
+
+TEST_F(XfstestsList, ExcludeEntryWithoutEffectGetsAWarning) {
+  add_file("exclude", "xfs/001\ngenric/001\n-g dax\ngeneric/001 002\nslow tests\n");
+  EXPECT_THAT(read_exclude_list(dir_.path() / "exclude", dir_.path(), {{"generic/001"}}).warnings,
+              ElementsAre(HasSubstr("exclude:2: \"genric/001\" excludes no test"), HasSubstr(":3: \"dax\""),
+                          HasSubstr(":4: \"002\""), HasSubstr(":5: \"slow\"")));
 }
 
 }  // namespace test_list_test

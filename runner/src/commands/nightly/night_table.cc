@@ -10,9 +10,11 @@
 #include "base/installed.h"
 #include "base/paths.h"
 #include "base/pattern.h"
+#include "base/shell_words.h"
 #include "base/strings.h"
 #include "base/user_text.h"
 #include "commands/nightly/night_kinds.h"
+#include "commands/nightly/table_columns.h"
 #include "kernel/build_request.h"
 #include "kernel/kernel_argument.h"
 
@@ -49,39 +51,39 @@ std::string table_of_legs(const NightOptions& options) {
                       selection = colon == std::string::npos ? "all" : leg.substr(colon + 1);
     out += fmt::format("{0}-{1} | cases | {2} | | --selection {1} --topology {3} {4}\n",
                        contains(kernel, "/") ? resolve_kernel_argument(kernel).name() : kernel, selection,
-                       kernel, selection == "nightly" ? "kernel-defaults" : "short",
-                       fmt::join(options.patterns, " "));
+                       shell_quoted(kernel), selection == "nightly" ? "kernel-defaults" : "short",
+                       shell_line(options.patterns));
   }
   return out;
 }
 
 Configuration parse_row(const std::string& line, const std::string& place, Configuration row) {
   static const Pattern name("[A-Za-z0-9][A-Za-z0-9.@_-]*"), assignment("([A-Za-z_][A-Za-z0-9_]*)=(.*)");
-  const std::vector<std::string> columns = split_at(line + " ", '|');
+  const std::vector<std::vector<std::string>> columns = split_table_columns(line, place);
   if (columns.size() != 5 && columns.size() != 6)
     fail(ErrorKind::input, "{}: a row needs five columns: name | kind | builds | variables | options", place);
-  row.name = trimmed(columns[0]);
-  row.kind = trimmed(columns[1]);
+  row.name = fmt::to_string(fmt::join(columns[0], " "));
+  row.kind = fmt::to_string(fmt::join(columns[1], " "));
   if (!name.match_whole(row.name))
     fail(ErrorKind::input, "{}: \"{}\": a name consists of letters, digits and .@_-", place, row.name);
   if (const std::string error = item_kind_error(row.kind); !error.empty())
     fail(ErrorKind::input, "{}: {}", place, error);
-  const std::string default_kernel = std::exchange(row.builds, split_words(columns[2])).at(0);
-  if (row.builds.empty() || contains(row.kernel(), ":"))
+  const std::string default_kernel = std::exchange(row.builds, columns[2]).at(0);
+  if (row.builds.empty() || row.kernel().empty() || contains(row.kernel(), ":"))
     fail(ErrorKind::input, "{}: the column builds must start with a kernel", place);
   constexpr std::string_view kPlaceholder = "KERNEL";
   for (std::string& word : row.builds) {
     if (word.starts_with(kPlaceholder)) word.replace(0, kPlaceholder.size(), default_kernel);
     if (word == "patched") word = "stock";
   }
-  for (const std::string& word : split_words(columns[3])) {
+  for (const std::string& word : columns[3]) {
     const std::optional<Pattern::Match> match = assignment.match_whole(word);
     if (!match) fail(ErrorKind::input, "{}: {}: write a variable as NAME=VALUE", place, word);
     row.variables[match->groups[1]] = match->groups[2];
     row.has_own_source = row.has_own_source || match->groups[1] == "KERNEL_SRC";
   }
-  row.options = split_words(columns[4]);
-  if (columns.size() == 6) row.paths = split_words(columns[5]);
+  row.options = columns[4];
+  if (columns.size() == 6) row.paths = columns[5];
   return row;
 }
 
@@ -100,7 +102,7 @@ std::vector<Configuration> read_night_table(const NightOptions& options) {
   const Configuration defaults = row_defaults(options);
   std::vector<Configuration> out;
   int number = 0;
-  for (const std::string& line : split_lines(has_legs ? table_of_legs(options) : read_user_text_file(file))) {
+  for (const std::string& line : has_legs ? split_lines(table_of_legs(options)) : read_typed_lines(file)) {
     const std::string place = fmt::format("{}:{}", file, ++number);
     if (trimmed(line).empty() || trimmed(line).starts_with('#')) continue;
     Configuration row = parse_row(line, place, defaults);
