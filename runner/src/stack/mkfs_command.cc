@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "base/pattern.h"
+#include "base/strings.h"
 #include "stack/corosync.h"
 #include "stack/dlm_line.h"
 #include "stack/o2cb_files.h"
@@ -44,10 +46,14 @@ uint64_t journal_bytes_of_format(const Topology& topology, const MkfsOptions& us
                                                                         : 2 * kLabJournalBytes;
 }
 
-uint64_t bytes_of_all_journals(const Topology& topology, const MkfsOptions& user) {
+uint64_t journal_count(const Topology& topology, const MkfsOptions& user) {
   const uint64_t slots = user.identity().slots;
-  return (slots > 0 ? slots : static_cast<uint64_t>(topology.slots)) *
-         journal_bytes_of_format(topology, user);
+  return slots > 0 ? slots : static_cast<uint64_t>(topology.slots);
+}
+
+/// Includes the quota change file that GFS2 has for each journal, if -c sets its size.
+uint64_t bytes_of_all_journals(const Topology& topology, const MkfsOptions& user) {
+  return journal_count(topology, user) * (journal_bytes_of_format(topology, user) + user.gfs2_size("-c"));
 }
 
 /// True if the superblock must not name a cluster. Such a name turns on the features clusterinfo and
@@ -130,12 +136,22 @@ std::vector<StackStep> format_steps(const ClusterPlan& plan) {
   return steps;
 }
 
+std::string mkfs_error_text(const std::string& output) {
+  static const Pattern lacks_space(
+      "not fit|No space|too big for|bigger than|(Device|Filesystem|Volume).* too small|allocate .* bits");
+  const std::string cause = first_line(output);
+  return lacks_space.find_first(cause.substr(0, 200)) ? cause + " (set a larger `# DiskSize:` or --disk-size)"
+                                                      : cause;
+}
+
 uint64_t disk_bytes_for_format(const Topology& topology) {
   constexpr uint64_t kAllocatorBytes = 32 << 20;
   const MkfsOptions user = parse_mkfs_options(topology.format);
   const uint64_t journals = bytes_of_all_journals(topology, user);
   uint64_t bytes = topology.disk_size;
   if (journals + kAllocatorBytes > bytes) bytes += journals;
+  // mkfs.gfs2 allows journals on at most half of the device.
+  if (topology.file_system == "gfs2" && 2 * journals > bytes) bytes = 2 * journals + kAllocatorBytes;
   if (user.has("-T")) bytes = std::max<uint64_t>(bytes, 2ULL << 30);
   return std::max(bytes, user.blocks * block_bytes_of_format(user));
 }

@@ -16,6 +16,9 @@ std::string gfs2_mkfs_command(const Topology& topology, int volume);
 /// Returns the steps that format the volumes, except one that comes from an image.
 std::vector<StackStep> format_steps(const ClusterPlan& plan);
 
+/// Returns the line of mkfs's error output that has the cause, with a remedy if the disk is too small.
+std::string mkfs_error_text(const std::string& output);
+
 /// Returns the size of the topology's disks, or a larger one if the mkfs options do not fit.
 uint64_t disk_bytes_for_format(const Topology& topology);
 /// Returns the memory of the topology's nodes, or more if mkfs needs more for a very large volume.

@@ -10,6 +10,7 @@
 #include "cluster/suite_disk.h"
 #include "cluster/volume_disks.h"
 #include "stack/file_systems.h"
+#include "stack/mkfs_command.h"
 
 namespace o2lab {
 
@@ -134,7 +135,8 @@ void ClusterStack::run(const StackStep& step, const std::vector<Node*>& nodes) {
     } else if (const CommandResult result = node.run(script, step.limit); !result.ok()) {
       // Without options of the user, only the kernel can have made mkfs fail.
       fail(parts_.cluster.topology().format.empty() ? ErrorKind::check : ErrorKind::input, "{}: {}: {}",
-           node.name(), step.refusal, result.err.empty() ? result.status_text() : first_line(result.err));
+           node.name(), step.refusal,
+           result.err.empty() ? result.status_text() : mkfs_error_text(result.err));
     }
   });
   if (step.settle != nullptr) step.settle(parts_, nodes);

@@ -76,6 +76,19 @@ TEST(PastedMkfs, ClusterFollowsTheVolume) {
             "mkfs.gfs2 -q -O -K -p lock_dlm -t my-ha:volume1 -J 8 -j 2 /dev/shared1");
 }
 
+TEST(PastedMkfs, Gfs2JournalsTakeAtMostHalfOfTheDisk) {
+  const auto mebibytes = [](const char* format) {
+    return fitted(format, "rw", gfs2_topology()).disk_size >> 20;
+  };
+  EXPECT_EQ(mebibytes("-j 2 -J 128"), 512U);
+  EXPECT_EQ(mebibytes("-j 3 -J 128"), 800U);
+  EXPECT_EQ(mebibytes("-j 3 -J 128MB"), 800U);
+  EXPECT_EQ(mebibytes("-j 32 -J 32"), 2080U);
+  EXPECT_EQ(mebibytes("-j 8 -c 64"), 1184U);
+  EXPECT_THAT(mkfs_error_text("gfs2 will not fit on this device.\nMaximum size"), HasSubstr("DiskSize"));
+  EXPECT_EQ(mkfs_error_text("bad journal size\nusage"), "bad journal size");
+}
+
 TEST(PastedMkfs, ContradictionsAreRefused) {
   const auto error = [](const char* format, const char* mount = "rw") {
     return input_error_of([&] { fitted(format, mount); });

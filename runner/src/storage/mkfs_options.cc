@@ -10,6 +10,7 @@
 
 #include "base/shell_words.h"
 #include "base/strings.h"
+#include "base/user_text.h"
 
 namespace o2lab {
 
@@ -39,12 +40,10 @@ const MkfsLongOption* find_mkfs_long_option(std::string_view name) {
 
 /// Undoes what web pages and mail programs do to spaces, quotes and dashes.
 std::string without_typography(std::string text) {
-  constexpr std::pair<std::string_view, std::string_view> kPlain[] = {
-      {"\u00a0", " "}, {"\u201c", "\""}, {"\u201d", "\""}, {"\u2018", "'"},
-      {"\u2019", "'"}, {" \\ ", " "},    {"\\\n", " "}};
-  for (const auto& [fancy, plain] : kPlain)
-    for (size_t at = 0; (at = text.find(fancy, at)) != std::string::npos;)
-      text.replace(at, fancy.size(), plain);
+  text = with_plain_spaces_and_quotes(std::move(text));
+  for (const std::string_view continuation : {" \\ ", "\\\n"})
+    for (size_t at = 0; (at = text.find(continuation, at)) != std::string::npos;)
+      text.replace(at, continuation.size(), " ");
   // A dash stands for one hyphen before a letter, and for two before a word.
   for (const std::string_view dash : {"\u2013", "\u2014"})
     for (size_t at = 0; (at = text.find(dash, at)) != std::string::npos; ++at) {
@@ -234,12 +233,16 @@ uint64_t MkfsOptions::number(std::string_view name) const {
   return mkfs_number(value(name));
 }
 
+uint64_t MkfsOptions::gfs2_size(std::string_view name) const {
+  return std::strtoull(value(name).c_str(), nullptr, 10) << 20;
+}
+
 bool MkfsOptions::has_feature(std::string_view feature) const {
   return std::ranges::count(merged_features(*this), feature) > 0;
 }
 
 uint64_t MkfsOptions::journal_bytes() const {
-  uint64_t bytes = number("-J") << 20;
+  uint64_t bytes = gfs2_size("-J");
   for (const Option& option : options)
     for (const std::string& part : split_at(option.value, ','))
       if (option.name == "-J" && part.starts_with("size="))

@@ -26,6 +26,8 @@ struct MkfsOptions {
   std::string value(std::string_view name) const;
   /// Returns value() as a number, with a suffix such as K applied; 0 if it is no number.
   uint64_t number(std::string_view name) const;
+  /// Returns a size option of mkfs.gfs2 in bytes, or 0. That program counts in MiB, and ignores a unit.
+  uint64_t gfs2_size(std::string_view name) const;
   bool has_feature(std::string_view feature) const;
   /// Returns the size of -J in the notation of mkfs.ocfs2 or mkfs.gfs2, or 0.
   uint64_t journal_bytes() const;
