@@ -11,6 +11,7 @@
 #include "caseapi/settings.h"
 #include "reproducer/reproducer_file.h"
 #include "script/script_failure.h"
+#include "script/unknown_setting.h"
 
 namespace o2lab {
 
@@ -187,20 +188,25 @@ ScriptHeader read_header(const fs::path& script, const ScriptSyntax& syntax) {
   ScriptHeader out;
   const bool is_c = script.extension() == ".c";
   const char *mark = is_c ? "//" : "#", *start = is_c ? "line of code" : "command";
+  std::vector<std::pair<int, std::string>> unrecognised;
   for (const auto& [number, comment] : syntax.comments) {
+    const bool in_header = syntax.first_command_line == 0 || number < syntax.first_command_line;
     std::optional<SettingLine> line = parse_setting_line(comment);
+    if (!line && in_header) unrecognised.emplace_back(number, comment);
     if (!line || asks_for_nothing(*line) || (line->row->only_reproducers && !is_reproducer(script))) continue;
     SettingValue& value = line->value;
     value.directory = script.parent_path();
     const SettingValue* earlier = last_value_of(out.settings, value.name);
     const std::string in_effect = lower_case(earlier != nullptr ? earlier->text : line->row->default_text);
-    const bool in_header = syntax.first_command_line == 0 || number < syntax.first_command_line;
     // The description is accepted anywhere, because it does not affect the run.
     const bool is_description = value.name == "Guards";
     const bool is_in_place = line->is_well_formed() && (in_header || (is_description && earlier == nullptr));
     const Meaning meaning =
         is_in_place ? meaning_of_well_formed_line(*line) : meaning_of_stray_line(*line, in_header);
-    if (meaning == Meaning::comment) continue;
+    if (meaning == Meaning::comment) {
+      if (in_header && !is_in_place) unrecognised.emplace_back(number, comment);
+      continue;
+    }
     const std::string place = fmt::format("{}:{}", script.native(), number);
     if (meaning == Meaning::ambiguous) {
       std::string cause = is_in_place ? setting_error(value) : "";
@@ -227,6 +233,10 @@ ScriptHeader read_header(const fs::path& script, const ScriptSyntax& syntax) {
            mark, value.name, value.text, start);
     }
   }
+  for (const auto& [number, comment] : unrecognised)
+    if (const std::string cause = unknown_setting_warning(comment, !out.settings.empty(), mark);
+        !cause.empty())
+      out.warnings.push_back(finding_at_line(script, number, "this line is only a comment: " + cause));
   return out;
 }
 
