@@ -208,6 +208,9 @@ std::string Args::unexpected_argument_error() const {
   const std::string word = words.empty() ? "" : without_list_markers(words.front());
   const std::string see_help =
       fmt::format("see {} {} --help", invoked_program_name(), subcommand_parser_->get_name());
+  if (!word.starts_with('-') && subcommand_parser_->get_name() == "shell")
+    return fmt::format("unexpected argument {}: to run a command, use {} exec NODE -- COMMAND", word,
+                       invoked_program_name());
   if (!word.starts_with('-')) return fmt::format("unexpected argument {}: {}", word, see_help);
   std::vector<std::string> names;
   bool takes_command = false;

@@ -52,6 +52,8 @@ TEST_F(MainlineCases, RunUnpatchedOnlyIfABugRecordNamesThem) {
   use_unpatched_kernel("debian", "");
   EXPECT_EQ(missing_part_skip_reason(run_, spec_of("Recorded", {Part("00")})), "");
   EXPECT_EQ(missing_part_skip_reason(run_, spec_of("Recorded", {FromPart("00")})), "");
+  EXPECT_THAT(missing_part_skip_reason(run_, spec_of("Other", {Part("10")})),
+              testing::StartsWith("needs `--kernel patched`"));
   EXPECT_THAT(missing_part_skip_reason(run_, spec_of("Other", {Part("00")})), HasSubstr("needs part 00"));
   EXPECT_THAT(missing_part_skip_reason(run_, spec_of("Recorded", {Part("00"), FromPart("10")})),
               HasSubstr("needs part"));

@@ -55,6 +55,7 @@ refused 'unknown flag' 2 "--frobnicate: see .*o2lab run --help" run --frobnicate
 refused 'misspelt flag' 2 'unknown option --job: did you mean --jobs\?' run --job 2
 refused 'an option of the command for a node' 2 'unknown option -l: .* write -- before' exec node1 ls -l /mnt
 refused 'an argument too many' 2 'unexpected argument two: see' doctor two
+refused 'ssh with a command' 2 'unexpected argument uname: .* exec NODE -- COMMAND' ssh node1 -- uname -r
 refused 'an option before the command' 2 'the command must be the first argument' --json list
 refused 'help on an unknown command' 2 'did you mean bisect' help bisekt
 refused 'unknown case pattern' 2 'no case matches Nope\.\*: .*o2lab list.' run 'Nope.*'

@@ -278,7 +278,7 @@ int try_command(Args& args) {
   int pairs = static_cast<int>(options.trials.max_pairs);
   args.add(
           "--pairs", pairs,
-          "If a case has different results with and without the patches, repeat it at most this many times on each kernel")
+          "If a case has different results with and without the patches, repeat it at most this many times on each kernel. The default is also the minimum")
       .in_range(pairs, 1000000)
       .shows_default();
   const Args::Option whole = args.add_flag(
