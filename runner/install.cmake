@@ -13,8 +13,10 @@ install(FILES ${CHECKOUT}/README.md DESTINATION share/o2lab)
 install(DIRECTORY ${CHECKOUT}/LICENSES DESTINATION share/o2lab)
 install(DIRECTORY ${CHECKOUT}/lab DESTINATION share/o2lab FILES_MATCHING PATTERN "*.toml" PATTERN "*.bash" PATTERN "*.md" PATTERN "*.svg"
         PATTERN nightly EXCLUDE PATTERN container EXCLUDE)
-install(FILES ${CHECKOUT}/lab/nightly/configurations DESTINATION share/o2lab/lab/nightly)
-install(FILES ${CHECKOUT}/lab/ci/pull-request ${CHECKOUT}/lab/ci/schedule DESTINATION share/o2lab/lab/ci)
+install(FILES ${CHECKOUT}/lab/nightly/configurations ${CHECKOUT}/lab/nightly/release DESTINATION share/o2lab/lab/nightly)
+install(FILES ${CHECKOUT}/lab/ci/pull-request ${CHECKOUT}/lab/ci/schedule ${CHECKOUT}/lab/ci/github.yml ${CHECKOUT}/lab/ci/gitlab.yml
+        DESTINATION share/o2lab/lab/ci)
+install(FILES public_headers DESTINATION share/o2lab/runner)
 # The units of a checkout, with the paths of the installed program.
 install(CODE "set(units \"${CHECKOUT}/lab/nightly\")")
 install(CODE [[

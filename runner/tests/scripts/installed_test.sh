@@ -35,6 +35,8 @@ check 'the accepted costs are installed' test -s "$files/cases/cost/accepted.tom
 check 'the manual page has the defaults of the installed program' grep -q 'resources for\. Default: auto' "$files/../man/man1/o2lab.1"
 check 'the bash completion is installed' grep -q '^complete .* o2lab$' "$files/../bash-completion/completions/o2lab"
 check 'the licence texts that the README links to are installed' diff -r "$repository/LICENSES" "$files/LICENSES"
+mapfile -t link_targets < <(grep -ohP '\]\(\K[^):#]+(?=[)#])' "$files"/lab/docs/*.md | sort -u)
+check 'the manual has no dead link' env -C "$files/lab/docs" stat --printf= "${link_targets[@]}"
 in_dir "$tmp/empty" run --help
 check_output 'results default to the state directory if there is no cases/' 0 "$tmp/state/o2lab/results"
 check 'an empty directory stays empty' test -z "$(ls -A "$tmp/empty")"
