@@ -1,10 +1,12 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Commands for script cases that export the volume with the kernel's NFSv4 server; see lab/docs/storage.md. A script needs:
+# Commands for script cases that export the volume with the kernel's NFS server; see lab/docs/storage.md. A script needs:
 #   # Modules: nfsd nfsv4
 #   # Packages: nfs-kernel-server
 #   source "$O2LAB_ROOT/lab/nfs.bash"
 
+# 3, 4.0, 4.1 or 4.2. Version 3 needs the module nfsv3 instead of nfsv4.
+nfs_version=${nfs_version:-4.2}
 # The address of the service, which moves with the server. Nodes have 10.77.0.1 to 10.77.0.16.
 nfs_address=10.77.0.100
 nfs_export_options=rw,sync
@@ -12,9 +14,20 @@ nfs_export_options=rw,sync
 # process that starts the server. If this variable is empty, each node uses its own name.
 nfs_scope=nfs-service
 
+# nfs_name_service NODE: sm-notify and rpc.statd identify an NFSv3 server by the name of its address.
+nfs_name_service() { "$1" "grep -qwF $nfs_address /etc/hosts || echo $nfs_address nfs-service >>/etc/hosts"; }
+
 # nfs_serve NODE: exports /mnt/export from the node, and gives the node the address of the service. The list of clients that may
 # reclaim their locks is on the volume, so that the next server finds it. fsid=0 gives all servers the same file handles.
 nfs_serve() {
+  local versions='--no-nfs-version 3' start_statd=: notify_clients=:
+  if [[ $nfs_version == 3 ]]; then
+    nfs_name_service "$1" || return
+    versions='--nfs-version 3'
+    start_statd="mkdir -p /mnt/nfs-state/sm /mnt/nfs-state/sm.bak; rpc.statd --no-notify -n $nfs_address -P /mnt/nfs-state"
+    # NFSv3 clients reclaim their locks when the address that they have mounted announces a restart.
+    notify_clients="sm-notify -f -v $nfs_address -P /mnt/nfs-state"
+  fi
   "$1" "set -e
     mkdir -p /mnt/export /mnt/nfs-state /run/rpc_pipefs
     mountpoint -q /proc/fs/nfsd || mount -t nfsd nfsd /proc/fs/nfsd
@@ -22,11 +35,13 @@ nfs_serve() {
     pidof rpcbind >/dev/null || rpcbind
     nfsdcld --pipefsdir=/run/rpc_pipefs --storagedir=/mnt/nfs-state
     exportfs -o $nfs_export_options,fsid=0,no_subtree_check,no_root_squash 10.77.0.0/24:/mnt/export
-    rpc.mountd --no-nfs-version 3
-    unshare --uts sh -c 'hostname ${nfs_scope:-$1} && rpc.nfsd --no-nfs-version 3 4'
+    $start_statd
+    rpc.mountd $versions
+    unshare --uts sh -c 'hostname ${nfs_scope:-$1} && rpc.nfsd $versions 4'
     device=\$(ip -oneline address show to 10.77.0.0/24 | awk '{ print \$2; exit }')
     ip address add $nfs_address/24 dev \$device
-    busybox arping -q -U -c 1 -I \$device $nfs_address || :"
+    busybox arping -q -U -c 1 -I \$device $nfs_address || :
+    $notify_clients"
 }
 
 # nfs_stop NODE: stops the server, so that the volume can be unmounted.
@@ -36,13 +51,19 @@ nfs_stop() {
     rpc.nfsd 0
     exportfs -ua
     exportfs -f
-    kill \$(pidof rpc.mountd nfsdcld)"
-  wait_until 30 refuse "$1" pidof rpc.mountd nfsdcld
+    kill \$(pidof rpc.mountd rpc.statd nfsdcld)"
+  wait_until 30 refuse "$1" pidof rpc.mountd rpc.statd nfsdcld
 }
 
 # nfs_mount NODE: makes the node a pure client. It unmounts the volume and mounts the export on /nfs.
 nfs_mount() {
-  "$1" "umount /mnt && mkdir -p /nfs && mount -t nfs -o vers=4.2,hard,timeo=50 $nfs_address:/ /nfs"
+  local path=/
+  if [[ $nfs_version == 3 ]]; then
+    path=/mnt/export
+    nfs_name_service "$1" || return
+    "$1" '{ pidof rpcbind || rpcbind; } >/dev/null && rpc.statd' || return
+  fi
+  "$1" "umount /mnt && mkdir -p /nfs && mount -t nfs -o vers=$nfs_version,hard,timeo=50 $nfs_address:$path /nfs"
 }
 
 # nfs_hold_lock NODE FILE: starts a process that holds an exclusive lock on the file until it is killed, and prints its PID.
