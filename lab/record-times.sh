@@ -18,14 +18,18 @@ for run; do
   jq -e .cases "$run/results.json" >/dev/null 2>&1 || die "$run: no readable results.json: give the directory of a finished run"
 done
 
+# Only the scripts in cases/ are recorded. Their case names are their file names in camel case.
+scripts=$(basename -s .sh "${table%/*}"/*.sh | tr -d _-)
+
 rows_of() { # ONLY_DEFAULT RUN_DIRECTORY…
   local runs=("${@:2}")
-  jq -rs --argjson only_default "$1" '
+  jq -rs --argjson only_default "$1" --arg scripts "$scripts" '
   def median: sort | .[(length - 1) / 2 | floor] * 10 | round / 10;
   [.[] | select(.accel != "kvm" and .host.clock == "auto")
     | select(($only_default | not) or (.topology == "kernel-defaults" and .kernel.flavour == "stock")) | .cases[]
     | select((.verdict == "pass" or .expected_failure) and .attempts == 1 and .facts.node_cpu_seconds and (.facts.used_kvm | not))
-    | select(.suite | IN("Script", "Suite", "Bug", "Reproducer", "Sweep") | not)
+    | select(.suite | IN("Suite", "Bug", "Reproducer", "Sweep") | not)
+    | select(.suite != "Script" or (.name | ascii_downcase | IN($scripts | splits("\n"))))
     | select("\(.suite).\(.name)" | test("^Fuzz[.](Search|Replay)|/") | not)]
   | group_by([.suite, .name])[]
   | ["\(.[0].suite).\(.[0].name)", .[0].nodes, (map(.duration_ns / 1e9) | median), (map(.facts.node_cpu_seconds) | median)] | @tsv

@@ -65,14 +65,16 @@ check "Ubuntu's mirror is not taken for Debian's" fails_with 'use lab/container/
 
 mkdir -p "$tmp/cases" "$tmp/lab" "$tmp/run"
 cp "$repository/lab/record-times.sh" "$tmp/lab/"
+touch "$tmp/cases/is-shipped.sh"
 printf 'S.A\t1\t1\t1\nS.Old\t2\t3\t4\n' >"$tmp/cases/times.tsv"
 jq -n '{accel: "kvm+tcg", host: {clock: "auto"}, topology: "kernel-defaults", kernel: {flavour: "stock"}, cases: [
+    {suite: "Script", name: ("IsShipped", "Private")},
     {duration_ns: 9e9}, {duration_ns: 2e9}, {duration_ns: 3.04e9}, {name: "Failed", verdict: "fail"}, {name: "Kvm", facts: {used_kvm: 1}}
     | {suite: "S", name: "A", nodes: 3, verdict: "pass", attempts: 1, duration_ns: 1e9, facts: {node_cpu_seconds: 1.5}} * .]}' \
   >"$tmp/run/results.json"
 "$tmp/lab/record-times.sh" "$tmp/run" >/dev/null
 check 'record-times.sh refuses a directory without results' fails_with 'no readable results.json' "$tmp/lab/record-times.sh" "$tmp"
 check 'record-times.sh records medians and keeps other cases' \
-  test "$(grep -v '^#' "$tmp/cases/times.tsv" | xargs)" = 'S.A 3 3 1.5 S.Old 2 3 4'
+  test "$(grep -v '^#' "$tmp/cases/times.tsv" | xargs)" = 'S.A 3 3 1.5 S.Old 2 3 4 Script.IsShipped 3 1 1.5'
 
 summary
