@@ -26,5 +26,5 @@ libraries=$(dpkg-query -W -f '${db:Status-Status} ${Package}\n' "$@" 2>/dev/null
 
 configure_cmake runner runner -DCMAKE_BUILD_TYPE=RelWithDebInfo -DCMAKE_CXX_COMPILER="$compiler" \
   -DCMAKE_CXX_COMPILER_LAUNCHER=ccache -DCMAKE_C_COMPILER_LAUNCHER=ccache -DO2LAB_PACKAGES="$packages $libraries"
-run_step 'compiling o2lab' 1800 TERM ninja -C build/runner --quiet o2lab
+run_step 'compiling o2lab' idle:1800 TERM lab/make/compile.sh build/runner o2lab
 ln -sfn runner/o2lab build/o2lab

@@ -21,11 +21,9 @@ exec_step() { eval exec "$part_command" '"$@"'; }
 
 # build_kernel FLAVOUR[@NAME] [exec_step]: see kernel-config/variant.sh for NAME.
 build_kernel() {
-  local command=(kernel-config/build.sh) limit=2700
-  # The configuration of a distribution has ten times as many options as the flavour lab.
-  if [[ $1 == custom* ]]; then limit=43200; fi
+  local command=(kernel-config/build.sh)
   if [[ $1 == *@* ]]; then command=(kernel-config/variant.sh "$1"); fi
-  KERNEL=$1 "${2:-run_step}" "kernel $1" "$limit" TERM "${command[@]}"
+  KERNEL=$1 "${2:-run_step}" "kernel $1" idle:2700 TERM "${command[@]}"
 }
 
 # configure_cmake SOURCE_DIR NAME OPTION…: configures build/NAME. The output of CMake is printed only if it fails.

@@ -11,5 +11,5 @@ source "$(dirname "$0")/lib.sh"
 mkdir -p build
 CXX=g++ configure_cmake runner asan -DCMAKE_BUILD_TYPE=Debug -DO2LAB_SANITIZE=ON \
   -DCMAKE_CXX_COMPILER_LAUNCHER=ccache -DCMAKE_C_COMPILER_LAUNCHER=ccache
-run_step 'compiling the tests with sanitizers' 5400 TERM ninja -C build/asan --quiet o2lab_test
+run_step 'compiling the tests with sanitizers' idle:1800 TERM lab/make/compile.sh build/asan o2lab_test
 exec_step 'unit tests with sanitizers' 1800 ABRT build/asan/o2lab_test --gtest_brief=1

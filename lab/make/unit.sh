@@ -21,5 +21,5 @@ for given in "${directories[@]}"; do
 done
 
 grep -qxF "O2LAB_UNIT_DIRS:STRING=$setting" build/runner/CMakeCache.txt || configure_cmake runner runner "-DO2LAB_UNIT_DIRS=$setting"
-run_step 'compiling the tests' 1800 TERM ninja -C build/runner --quiet "$program"
+run_step 'compiling the tests' idle:1800 TERM lab/make/compile.sh build/runner "$program"
 exec_step 'unit tests' 900 ABRT "build/runner/$program" --gtest_brief=1 "$@"

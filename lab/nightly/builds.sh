@@ -12,9 +12,9 @@ kernel=$1
 kernels=(debug patched "$kernel")
 source_path=${KERNEL_SRC:-}
 if [[ -e ${source_path/#\~\//${HOME:-}/} ]]; then kernels=(debug "$kernel"); fi
-run_step kernels 43200 TERM "$o2lab" build "${kernels[@]}"
-run_step "builds for $kernel" 43200 TERM "$o2lab" run --build-only --selection all --kernel "$kernel"
-KERNEL_CONFIG='' run_step 'builds for debug' 43200 TERM "$o2lab" run --build-only --selection all --kernel debug
+run_step kernels idle:2700 TERM "$o2lab" build "${kernels[@]}"
+run_step "builds for $kernel" idle:2700 TERM "$o2lab" run --build-only --selection all --kernel "$kernel"
+KERNEL_CONFIG='' run_step 'builds for debug' idle:2700 TERM "$o2lab" run --build-only --selection all --kernel debug
 
 # The server images are optional: without them, the cases Servers.* are skipped and report the reason.
 if [[ $EUID -eq 0 ]]; then make servers RELEASE= || true; fi

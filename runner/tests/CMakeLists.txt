@@ -22,7 +22,8 @@ function(o2lab_test name label limit)
   endif()
   add_test(NAME ${name} WORKING_DIRECTORY ${CHECKOUT}
            COMMAND ${CHECKOUT}lab/make/part.sh ${name} ${limit} ${arg_SIGNAL} ${arg_UNPARSED_ARGUMENTS})
-  set_tests_properties(${name} PROPERTIES LABELS ${label} COST ${limit} SKIP_RETURN_CODE 77 FIXTURES_SETUP ${name}
+  string(REPLACE "idle:" "" cost ${limit})
+  set_tests_properties(${name} PROPERTIES LABELS ${label} COST ${cost} SKIP_RETURN_CODE 77 FIXTURES_SETUP ${name}
                        FIXTURES_REQUIRED "${arg_AFTER}")
   if(label MATCHES "nodes|nightly")
     set_tests_properties(${name} PROPERTIES RUN_SERIAL ON)
@@ -31,9 +32,9 @@ endfunction()
 
 o2lab_test(lint lint 2400 make lint)
 
-o2lab_test(compile-runner-tests unit 2400 ninja -C build/runner --quiet o2lab_test)
+o2lab_test(compile-runner-tests unit idle:2400 ninja -C build/runner --quiet o2lab_test)
 o2lab_test(runner-unit unit 1200 build/runner/o2lab_test --gtest_brief=1 AFTER compile-runner-tests SIGNAL ABRT)
-o2lab_test(compile-agent-tests unit 1800 lab/make/build-agent-tests.sh)
+o2lab_test(compile-agent-tests unit idle:1800 lab/make/build-agent-tests.sh)
 o2lab_test(agent-unit unit 600 build/agent/o2member_test --gtest_brief=1 AFTER compile-agent-tests SIGNAL ABRT)
 o2lab_test(guest-programs unit 600 images/test.sh)
 
@@ -56,9 +57,9 @@ o2lab_test(test-list scripts 300 runner/tests/scripts/ctest_test.sh)
 o2lab_test(unfinished-runs scripts 300 runner/tests/scripts/unfinished_test.sh)
 o2lab_test(report-layout scripts 600 runner/tests/scripts/browser_test.sh --optional NEEDS chromium)
 o2lab_test(installed scripts 600 runner/tests/scripts/installed_test.sh)
-o2lab_test(compile-releases scripts 1200 ninja -C build/runner --quiet releases)
+o2lab_test(compile-releases scripts idle:1200 ninja -C build/runner --quiet releases)
 o2lab_test(releases scripts 600 runner/tests/scripts/promises_test.sh AFTER compile-releases)
-o2lab_test(compile-mutation-tool scripts 600 ninja -C build/runner --quiet o2mutants)
+o2lab_test(compile-mutation-tool scripts idle:600 ninja -C build/runner --quiet o2mutants)
 o2lab_test(mutation-tool scripts 300 runner/tests/scripts/mutants_test.sh AFTER compile-mutation-tool)
 # Two ninja processes must not work in one build directory.
 set_tests_properties(compile-runner-tests compile-releases compile-mutation-tool PROPERTIES RESOURCE_LOCK build/runner)
@@ -70,7 +71,7 @@ o2lab_test(robustness nodes 2000 runner/tests/nodes/robust_test.sh)
 o2lab_test(releases-on-nodes nodes 900 env O2LAB_MINIMAL=yes runner/tests/scripts/promises_test.sh
            --kernel stock Heartbeat.RegionOnDiskNamesTheMountedNodes AFTER compile-releases)
 
-# A nightly run starts these in a directory with its own builds. Tests that need git or the Makefile name the checkout.
+# A nightly run starts these in parallel, in a directory with its own builds. Tests that need git or the Makefile name the checkout.
 o2lab_test(debugging nightly 1800 runner/tests/nodes/debug_test.sh NEEDS gdb)
 o2lab_test(script-verdicts nightly 1800 runner/tests/nodes/script_verdicts_test.sh)
 o2lab_test(case-log nightly 1800 runner/tests/nodes/case_log_test.sh)
@@ -82,8 +83,10 @@ o2lab_test(patch-style nightly 3600 kernel-config/gates.sh)
 o2lab_test(sanitizers nightly 7200 make -C ${CHECKOUT} sanitizer-test)
 o2lab_test(container nightly 7200 ${CHECKOUT}runner/tests/nodes/container_test.sh NEEDS podman|docker)
 o2lab_test(emulated-kvm nightly 7200 runner/tests/nodes/kvm_test.sh NEEDS root)
-o2lab_test(slurm nightly 3600 lab/nightly/test.sh NEEDS root slurmctld slurmd munged)
-o2lab_test(slurm-time-limit nightly 900 lab/nightly/limit_test.sh NEEDS root slurmctld slurmd munged)
+# These two take turns, because they use the same ports and node names.
+set(LOCK_SLURM flock --no-fork lab/nightly/slurm.sh)
+o2lab_test(slurm nightly 4500 ${LOCK_SLURM} lab/nightly/test.sh NEEDS root slurmctld slurmd munged)
+o2lab_test(slurm-time-limit nightly 4500 ${LOCK_SLURM} lab/nightly/limit_test.sh NEEDS root slurmctld slurmd munged)
 foreach(release bookworm trixie)
   o2lab_test(fresh-${release} nightly 10800 env CASES=Heartbeat ${CHECKOUT}runner/tests/nodes/hosts_test.sh ${release} NEEDS root)
 endforeach()

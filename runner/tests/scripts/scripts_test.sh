@@ -63,6 +63,25 @@ code=0
 "$repository/lab/make/part.sh" part 100 TERM sh <<<'exit 7' || code=$?
 check 'part.sh: passes on input and exit code' test "$code" = 7
 
+step=("$repository/lab/make/part.sh" step)
+# shellcheck disable=SC2016 # for the shell of the step
+slow_build=(sh -c 'for i in $(seq 25); do echo $i; sleep 0.2; done')
+"${step[@]}" idle:2 TERM "${slow_build[@]}" </dev/null >"$tmp/out" 2>&1 || true
+check 'part.sh: a build that advances outlasts its limit' grep -qx 25 "$tmp/out"
+"${step[@]}" 1 TERM "${slow_build[@]}" </dev/null >"$tmp/out" 2>&1 || code=$?
+check 'part.sh: any other step ends at its limit' test "$code $(grep -c '^step: still running after 1 s' "$tmp/out")" = '124 1'
+"${step[@]}" idle:1 TERM sleep 60 </dev/null >/dev/null 2>"$tmp/err" || true
+check 'part.sh: a build without progress is ended' grep -q '^step: no progress for 1 s: .* the same command continues' "$tmp/err"
+check 'part.sh: lists only the processes of the step' test "$(wc -l <"$tmp/err") $(grep -c 'sleep 60$' "$tmp/err")" = '3 1'
+
+# shellcheck disable=SC2016 # for ninja
+printf '%s\n' 'rule r' '  command = test $out != bad && touch $out' 'build a: r' 'build b: r a' 'build bad: r' >"$tmp/build.ninja"
+compile=("$repository/lab/make/compile.sh" "$tmp")
+check 'compile.sh: counts the steps' test "$("${compile[@]}" b 0 | cut -d, -f1 | xargs)" = 'b: compile 1 of 2 b: compile 2 of 2'
+check 'compile.sh: is silent without work' test -z "$("${compile[@]}" b 0)"
+"${compile[@]}" bad >"$tmp/out" || code=$?
+check 'compile.sh: passes on an error' test "$code $(grep -c '^FAILED: .*bad' "$tmp/out")" = '1 1'
+
 parallel=$repository/lab/make/build-parallel.sh
 mkfifo "$tmp/meeting"
 check 'build-parallel.sh: runs the builds at the same time' \
