@@ -52,6 +52,8 @@ select_base_kernel() {
       # that made the same build.
       if [[ -z ${SERIES:-} && $series != */kernel-config/patches/series ]]; then SERIES=$series; fi
     fi
+    # See variant.sh.
+    if [[ $variant == none && ! -f $built ]]; then SERIES=none; fi
   elif version=$(version_of_debian_kernel_name "$1"); then
     # The link of this name has Debian's binary modules, but the base must be compiled like the patched kernel.
     KERNEL=stock KERNEL_SRC=$version SERIES=none

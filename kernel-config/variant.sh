@@ -28,4 +28,6 @@ elif [[ $name == mutants ]]; then
 else
   export SERIES_END=$name
 fi
+# A variant takes the vmlinux of the whole series. Unless that kernel is built, the unpatched source is cheaper with its own.
+if [[ ${SERIES_END:-} == none && ! -f ${here%/*}/build/kernel/${1%%@*}/build.json ]]; then export SERIES=none; fi
 KERNEL=${1%%@*} KERNEL_LINK=${2:-$1} exec "$here/build.sh" --modules

@@ -56,6 +56,21 @@ test_try_announces_a_full_build() {
   expect_same 'announcements once it is built' "$(count_of 'compiling a whole kernel')" 0
 }
 
+expect_only_unpatched_build() { # SCRIPT ARGUMENT...
+  three_patches
+  code=0
+  out=$(env -u SERIES -u KERNEL KERNEL_SRC="$tree" HOME="$repo/home" XDG_CACHE_HOME="$repo/cache" "$repo/kernel-config/$1" "${@:2}" 2>&1) || code=$?
+  expect_code 0
+  expect_same "patches of each build of $1" "$(jq -c .patches "$repo"/cache/o2lab/kernel/lab-*/build.json)" '[]'
+}
+
+test_try_builds_no_patched_kernel_for_an_unpatched_base() {
+  new_repo try_unpatched_base
+  expect_only_unpatched_build try.sh build lab@none "$repo/try" 0
+  new_repo unpatched_variant
+  expect_only_unpatched_build variant.sh lab@none
+}
+
 test_try_never_skips_a_single_applied_patch() {
   new_repo try_series_as_one
   # A revert that is already applied must not be skipped: the next patch would then apply, and give a different result.
