@@ -102,6 +102,17 @@ void CheckpointBuilder::build(const CaseSpec& spec, const nlohmann::json& inputs
            begun);
 }
 
+void CheckpointBuilder::prepare_bases(const CaseSpec& spec, const fs::path& log_dir) {
+  ClusterPlan plan = lab_.cluster_plan_for(spec, log_dir);
+  plan.savable = true;
+  find_or_make_bases(plan);
+}
+
+void CheckpointBuilder::start_nodes_of_case(const ClusterPlan& plan) {
+  records_failures_ = false;
+  create_cluster_from_bases(plan);
+}
+
 void CheckpointBuilder::find_or_make_bases(const ClusterPlan& plan) {
   const std::map<int, nlohmann::json> inputs =
       base_checkpoint_inputs(plan, lab_.result().host.at("hypervisor"));
@@ -220,7 +231,7 @@ void CheckpointBuilder::remove_bases() {
 
 void CheckpointBuilder::record_failure_of_case(const Error& error) {
   // A host that cannot run savable nodes may still run ordinary ones.
-  if (error.kind() != ErrorKind::environment && error.kind() != ErrorKind::infra)
+  if (records_failures_ && error.kind() != ErrorKind::environment && error.kind() != ErrorKind::infra)
     lab_.record_error(error, evidence_.record);
 }
 

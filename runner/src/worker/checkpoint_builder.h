@@ -27,6 +27,11 @@ class CheckpointBuilder {
   /// is added to the evidence.
   void build(const CaseSpec& spec, const nlohmann::json& inputs, CheckpointStore::Writer& writer);
 
+  /// Finds or creates only the bases of the nodes of a case. Fails like build().
+  void prepare_bases(const CaseSpec& spec, const fs::path& log_dir);
+  /// Starts the nodes of the case itself from these bases. The caller records an error.
+  void start_nodes_of_case(const ClusterPlan& plan);
+
  private:
   using Writers = std::map<int, CheckpointStore::Writer>;
 
@@ -53,6 +58,7 @@ class CheckpointBuilder {
   LiveCluster& live_cluster_;
   CaseEvidence& evidence_;
   CheckpointStore& store_;
+  bool records_failures_ = true;
   std::map<int, CheckpointStore::Found> bases_;         ///< by node number
   std::map<int, KernelBuild> kernels_without_modules_;  ///< for the cluster of make_bases(), by node number
 };

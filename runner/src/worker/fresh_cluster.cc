@@ -7,6 +7,7 @@
 
 #include "base/pass_time.h"
 #include "base/paths.h"
+#include "base/temporary_dir.h"
 #include "base/valid_text.h"
 #include "kernel/custom_kernels.h"
 #include "stack/checkpoint_cleanup.h"
@@ -91,6 +92,7 @@ FreshCluster::FreshCluster(LabContext& lab, LiveCluster& live, CaseEvidence& evi
 
 bool FreshCluster::prepare_for_case(const CaseSpec& spec) {
   failed_checkpoint_logs_.clear();
+  bases_of_trial_.reset();
   next_checkpoint_ = find_or_make_checkpoint(spec);
   return !evidence_.record.failed();
 }
@@ -107,6 +109,7 @@ void FreshCluster::power_off() {
     discard(restored_checkpoint_);
   }
   restored_checkpoint_.reset();
+  bases_of_trial_.reset();
 }
 
 void FreshCluster::end_case(const fs::path& case_dir) {
@@ -146,6 +149,10 @@ std::optional<CheckpointStore::Found> FreshCluster::find_or_make_checkpoint(cons
     builds = {plan.image->root, plan.kernel->boot, plan.kernel->modules};
     const nlohmann::json inputs = checkpoint_inputs(plan, spec.ready, lab_.result().host.at("hypervisor"));
     if (inputs.is_null()) return std::nullopt;
+    if (is_independent_) {
+      prepare_bases(spec);
+      return std::nullopt;
+    }
     const std::string key = checkpoint_key(inputs);
     std::optional<CheckpointStore::Found> found;
     std::optional<CheckpointStore::Writer> writer;
@@ -168,12 +175,7 @@ std::optional<CheckpointStore::Found> FreshCluster::find_or_make_checkpoint(cons
                  "o2lab: rebuilding the checkpoints, because those in {} are from an earlier release\n",
                  checkpoint_dir().native());
     remove_outdated_checkpoints(checkpoint_dir());
-    for (uint64_t max = kMaxCheckpointBytes; free_bytes(cache_dir()) < kMinFreeCacheBytes; max /= 4) {
-      if (max == 0)
-        fail(ErrorKind::environment, "{}: less than {} GiB free", cache_dir().native(),
-             kMinFreeCacheBytes >> 30);
-      checkpoint_store_.prune(max);
-    }
+    make_room_in_cache();
     failure_marker = checkpoint_dir() / (key + ".failed");
     if (has_recent_failure_marker(failure_marker, builds))
       fail(ErrorKind::environment, "a recent attempt to create checkpoint {} failed: {}", key,
@@ -197,6 +199,31 @@ std::optional<CheckpointStore::Found> FreshCluster::find_or_make_checkpoint(cons
   }
 }
 
+void FreshCluster::make_room_in_cache() {
+  for (uint64_t max = kMaxCheckpointBytes; free_bytes(cache_dir()) < kMinFreeCacheBytes; max /= 4) {
+    if (max == 0)
+      fail(ErrorKind::environment, "{}: less than {} GiB free", cache_dir().native(),
+           kMinFreeCacheBytes >> 30);
+    checkpoint_store_.prune(max);
+  }
+}
+
+void FreshCluster::prepare_bases(const CaseSpec& spec) {
+  make_room_in_cache();
+  const TemporaryDir logs(lab_.runtime_dir());
+  try {
+    bases_of_trial_.emplace(lab_, live_cluster_, evidence_, checkpoint_store_)
+        .prepare_bases(spec, logs.path());
+    checkpoint_store_.prune(kMaxCheckpointBytes);
+  } catch (const std::exception&) {
+    bases_of_trial_.reset();
+    failed_checkpoint_logs_ =
+        lab_.run_dir() / fmt::format("checkpoint-bases-{}", lab_.options().lab_number_in_run);
+    copy_console_logs(logs.path(), failed_checkpoint_logs_);
+    throw;
+  }
+}
+
 void FreshCluster::make_checkpoint(const CaseSpec& spec, const nlohmann::json& inputs,
                                    CheckpointStore::Writer writer) try {
   CheckpointBuilder(lab_, live_cluster_, evidence_, checkpoint_store_).build(spec, inputs, writer);
@@ -212,7 +239,10 @@ std::string FreshCluster::bring_up(const CaseSpec& spec, const fs::path& dir,
   std::optional<CheckpointStore::Found> from = std::exchange(next_checkpoint_, std::nullopt);
   ClusterPlan plan = lab_.cluster_plan_for(spec, dir);
   if (from) plan.bases = bases_for_restarts(from->checkpoint, spec, plan);
-  live_cluster_.create_cluster(plan);
+  if (bases_of_trial_ && !tests_mutants(plan.kernel->flavour))
+    bases_of_trial_->start_nodes_of_case(plan);
+  else
+    live_cluster_.create_cluster(plan);
   if (from && tests_mutants_from_load(plan.kernel->flavour)) {
     restore_position_ = lab_.events().position();
     restored_checkpoint_ = std::move(from);  // only its bases are used

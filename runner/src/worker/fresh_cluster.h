@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "cluster/checkpoint.h"
+#include "worker/checkpoint_builder.h"
 #include "worker/cluster_source.h"
 #include "worker/live_cluster.h"
 
@@ -16,6 +17,8 @@ class FreshCluster : public ClusterSource {
  public:
   FreshCluster(LabContext& lab, LiveCluster& live, CaseEvidence& evidence);
 
+  /// See Trial::is_independent.
+  void set_independent(bool is_independent) { is_independent_ = is_independent; }
   /// Finds the checkpoint for this case, or creates the checkpoint if there is none.
   bool prepare_for_case(const CaseSpec& spec) override;
   std::string bring_up(const CaseSpec& spec, const fs::path& case_dir, uint64_t seed) override;
@@ -29,6 +32,8 @@ class FreshCluster : public ClusterSource {
 
  private:
   std::optional<CheckpointStore::Found> find_or_make_checkpoint(const CaseSpec& spec);
+  void make_room_in_cache();
+  void prepare_bases(const CaseSpec& spec);
   void make_checkpoint(const CaseSpec& spec, const nlohmann::json& inputs, CheckpointStore::Writer writer);
   std::string bring_up(const CaseSpec& spec, const fs::path& dir, std::optional<uint64_t> delay_seed);
   /// Restores the nodes from a checkpoint. Returns false if the checkpoint is unusable; the nodes are then
@@ -45,9 +50,11 @@ class FreshCluster : public ClusterSource {
   std::optional<CheckpointStore::Found> next_checkpoint_;  ///< the checkpoint for the next bring_up()
   /// kept locked, because the running cluster may restart a node from its bases
   std::optional<CheckpointStore::Found> restored_checkpoint_;
-  size_t restore_position_ = 0;          ///< position of the lab's events before the last restore
-  fs::path failed_checkpoint_logs_;      ///< console logs of a failed checkpoint creation
-  bool reported_no_checkpoint_ = false;  ///< the "no checkpoint" warning has been printed
+  bool is_independent_ = false;
+  std::optional<CheckpointBuilder> bases_of_trial_;  ///< keeps the bases of an independent trial locked
+  size_t restore_position_ = 0;                      ///< position of the lab's events before the last restore
+  fs::path failed_checkpoint_logs_;                  ///< console logs of a failed checkpoint creation
+  bool reported_no_checkpoint_ = false;              ///< the "no checkpoint" warning has been printed
 };
 
 }  // namespace o2lab

@@ -184,6 +184,7 @@ CaseResult Worker::run(const RegisteredCase& requested, const Trial& trial) {
             .at(static_cast<size_t>(trial.prefix));
   if (modules_to_swap_in_)
     omit_steps_as_on(read_kernel(modules_to_swap_in_->dir, modules_to_swap_in_->flavour, "build it again"));
+  fresh_source_.set_independent(trial.is_independent);
   if (trial.boots) module_swap_source_.power_off();
   CaseResult result;
   std::vector<std::string> retry_reasons;

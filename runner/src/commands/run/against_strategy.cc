@@ -125,11 +125,10 @@ std::optional<Trial> AgainstStrategy::next_trial(const Trial*) {
   const std::optional<Rounds::Slot> slot = rounds_->next();
   if (!slot) return std::nullopt;
   const unsigned pair = slot->round / 2, half = slot->round % 2;
-  // Boot the nodes: trials from one checkpoint would start from the same random state and not be independent.
   return Trial{.test = slot->one->full_name(),
                .repetition = pair,
                .kernel = kernels_.at(kernel_index_for_trial(options_.run.seed, pair, half)),
-               .boots = true,
+               .is_independent = true,
                .side = static_cast<int>(half)};
 }
 

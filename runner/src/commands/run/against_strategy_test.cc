@@ -41,7 +41,7 @@ TEST_F(AgainstStrategyTest, RunsPairsWithOneSeedOnBothKernelsInRandomOrder) {
     first_kernels.insert(trials[i].kernel);
   }
   EXPECT_THAT(first_kernels, testing::ElementsAre("debian", "stock"));
-  EXPECT_THAT(pool_->each(&Trial::boots), testing::Each(true));
+  EXPECT_THAT(pool_->each(&Trial::is_independent), testing::Each(true));
 }
 
 TEST_F(AgainstStrategyTest, DifferenceExitsWith1EvenIfResultsArriveOutOfOrder) {

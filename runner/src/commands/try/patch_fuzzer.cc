@@ -57,7 +57,7 @@ Trial PatchFuzzer::start_repetition(size_t index) {
   Trial trial{.test = kFuzzReplayCase + register_fuzz_cases(state().settings.file_system),
               .repetition = kFirstFuzzRepetition + repetition_count_++,
               .kernel = side == kWithPatch ? state().settings.kernel : base_run_.flavour,
-              .boots = side == kWithPatch || pair > 1,
+              .is_independent = side == kWithPatch || pair > 1,
               .as = camel_case(bug.name),
               .known_red = true,
               .side = static_cast<int>(index),

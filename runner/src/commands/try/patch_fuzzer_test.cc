@@ -281,10 +281,10 @@ TEST_F(PatchFuzzerTest, FindingThatResemblesABugOfTheBaseIsComparedToo) {
 
 TEST_F(PatchFuzzerTest, RaceThatDependsOnTheCheckpointIsNotBlamedOnThePatch) {
   const auto passes_from_checkpoint_of_base = [](const Trial& trial) {
-    return trial.kernel == "base" && !trial.boots ? "" : "wrong-data";
+    return trial.kernel == "base" && !trial.is_independent ? "" : "wrong-data";
   };
   const auto fails_from_patched_checkpoint = [](const Trial& trial) {
-    return trial.kernel == "patched" && !trial.boots ? "wrong-data" : "";
+    return trial.kernel == "patched" && !trial.is_independent ? "wrong-data" : "";
   };
   EXPECT_EQ(try_patch(passes_from_checkpoint_of_base), 0);
   EXPECT_EQ(try_patch(fails_from_patched_checkpoint), 4);

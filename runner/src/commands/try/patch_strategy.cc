@@ -119,12 +119,12 @@ std::optional<Trial> PatchStrategy::next_trial(const Trial*) {
     }
     started_.push_back(*trial);
     running_.push_back(&case_named(trial->case_name));
-    // The repeated trials decide the result, so they run without probes and boot their nodes: trials from one
-    // checkpoint would not be independent. Only one trial with the patches saves the state of a failure.
+    // The repeated trials decide the result, so they are independent and run without probes. Only one trial
+    // with the patches saves the state of a failure.
     return Trial{.test = trial->case_name,
                  .repetition = trial->repetition,
                  .kernel = kernel,
-                 .boots = !is_first_run,
+                 .is_independent = !is_first_run,
                  .known_red = trial->applied_patch_count == 0 || trial->repetition != 1,
                  .side = static_cast<int>(started_.size() - 1),
                  .label = progress_.trial_label(*trial)};

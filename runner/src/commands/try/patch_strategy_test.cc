@@ -66,7 +66,7 @@ TEST_F(PatchStrategyTest, OnlyTheFirstRunUsesProbesAndRepetitionsBoot) {
   EXPECT_THAT((std::vector{trials[0].kernel, trials[1].kernel}), UnorderedElementsAre("0", "probes"));
   for (size_t i = 2; i < trials.size(); ++i) {
     EXPECT_NE(trials[i].kernel, "probes");
-    EXPECT_TRUE(trials[i].boots);
+    EXPECT_TRUE(trials[i].is_independent);
   }
 }
 
