@@ -10,6 +10,8 @@
 #include "caseapi/topology_file.h"
 #include "kernel/custom_kernels.h"
 #include "kernel/kernel_ref.h"
+#include "run/case_times.h"
+#include "run/shared_admission.h"
 #include "worker/host_info.h"
 
 namespace o2lab {
@@ -47,6 +49,15 @@ bool is_slow_kernel(const std::string& kernel) {
          is_custom_kernel_with(repository_root(), kernel, "CONFIG_PROVE_LOCKING");
 }
 
+/// The host allocates a page only when the guest touches it. The lab's short cases leave much of the RAM
+/// untouched (lab/docs/dev/nightly-scheduler.md), whereas a suite, a long case or a user's case may fill the
+/// page cache.
+bool has_short_workload(const CaseSpec& spec) {
+  static const CaseTimesByName recorded = read_case_times(repository_root());
+  return spec.selection != Selection::nightly && !spec.takes_long && spec.requirements.memory == 0 &&
+         recorded.contains(spec.suite + "." + spec.name.substr(0, spec.name.find('/')));
+}
+
 }  // namespace
 
 HostResources resources_for_case(const CaseSpec& spec, const Topology& topology,
@@ -55,14 +66,17 @@ HostResources resources_for_case(const CaseSpec& spec, const Topology& topology,
     return {kMaxDebianServers * (kDebianServerMemoryBytes + kQemuOverheadBytes),
             kMaxDebianServers * kDebianServerVcpuWeight};
   const std::map<int, std::string> others = kernels_in(spec, topology, flavour_of_run);
-  const uint64_t memory = needs_shadow_memory(effective_flavour(spec, flavour_of_run))
-                              ? std::max<uint64_t>(topology.memory, kMinKasanMemoryBytes)
-                              : topology.memory;
-  HostResources out{static_cast<uint64_t>(spec.nodes) * (memory + kQemuOverheadBytes), 0};
+  HostResources out;
   for (int node = 1; node <= spec.nodes; ++node) {
     const auto other = others.find(node);
-    const bool slow =
-        is_slow_kernel(other == others.end() ? effective_flavour(spec, flavour_of_run) : other->second);
+    const std::string kernel =
+        other == others.end() ? effective_flavour(spec, flavour_of_run) : other->second;
+    const bool slow = is_slow_kernel(kernel);
+    const uint64_t max_memory =
+        std::max(topology.memory, needs_shadow_memory(kernel) ? kMinKasanMemoryBytes : 0) +
+        kQemuOverheadBytes;
+    out.memory +=
+        !slow && topology.image == "default" && has_short_workload(spec) ? max_memory / 4 * 3 : max_memory;
     out.vcpus += topology.vcpus * (slow ? kBusyNodeVcpuWeight : 1) *
                  (topology.image == "default" ? 1 : kBusyNodeVcpuWeight);
   }
@@ -83,7 +97,10 @@ int parallel_worker_count(int jobs, Accel requested) {
 
 Admission Admission::for_this_host(const std::string& flavour_of_run, const std::string& topology_of_run) {
   const int cpus = usable_cpu_count();
-  const HostResources host = host_capacity(cpus, available_memory());
+  HostResources host = host_capacity(cpus, available_memory());
+  // The memory that other configurations of a night use now becomes free during this run.
+  if (const OpenedClaim* claim = inherited_claim())
+    claim->claims.update([&](const HostClaims& claims) { host = claims.capacity(); });
   const auto busy = [cpus](const HostResources& next) {
     return load_per_cpu() > kMaxLoadPerCore || next.memory > host_capacity(cpus, available_memory()).memory;
   };
@@ -104,13 +121,8 @@ bool Admission::fits(const std::vector<const RegisteredCase*>& running, const Re
   if (running.empty()) return true;
   const HostResources needed = estimate_resources_(next);
   HostResources sum = needed;
-  for (const RegisteredCase* one : running) {
-    const HostResources resources = estimate_resources_(*one);
-    sum.memory += resources.memory;
-    sum.vcpus += resources.vcpus;
-  }
-  return sum.memory <= host_capacity_.memory && sum.vcpus <= host_capacity_.vcpus &&
-         !(is_host_busy_ && is_host_busy_(needed));
+  for (const RegisteredCase* one : running) sum += estimate_resources_(*one);
+  return sum.fits_into(host_capacity_) && !is_host_busy(needed);
 }
 
 std::function<bool(const std::vector<const RegisteredCase*>&, const RegisteredCase&)> fits_this_host(

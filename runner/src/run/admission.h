@@ -19,6 +19,15 @@ namespace o2lab {
 struct HostResources {
   uint64_t memory = 0;  ///< memory in bytes
   int vcpus = 0;        ///< vCPUs, weighted by how busy they are; see resources_for_case()
+
+  HostResources& operator+=(const HostResources& more) {
+    memory += more.memory;
+    vcpus += more.vcpus;
+    return *this;
+  }
+  bool fits_into(const HostResources& capacity) const {
+    return memory <= capacity.memory && vcpus <= capacity.vcpus;
+  }
 };
 
 /// Returns the resources that a case uses in a run on this kernel. A vCPU counts more on an instrumented
@@ -57,6 +66,8 @@ class Admission {
 
   /// True if `next` may start in parallel to the running cases. Always true if no case is running.
   bool fits(const std::vector<const RegisteredCase*>& running, const RegisteredCase& next) const;
+  HostResources resources_of(const RegisteredCase& one) const { return estimate_resources_(one); }
+  bool is_host_busy(const HostResources& next) const { return is_host_busy_ && is_host_busy_(next); }
 
  private:
   HostResources host_capacity_;

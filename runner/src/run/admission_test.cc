@@ -79,6 +79,21 @@ TEST(Admission, DebugKernelAndClusterManagerEachDoubleTheWeight) {
   EXPECT_EQ(vcpus("three-node", "lab"), 4);
 }
 
+TEST(Admission, ChargesAllMemoryOnlyToNodesThatMayUseIt) {
+  CaseSpec spec = case_with_nodes(2).spec;
+  const auto mib = [&](const char* kernel) {
+    return resources_for_case(spec, find_topology("three-node"), kernel).memory >> 20;
+  };
+  EXPECT_EQ(mib("lab"), 2 * 384U) << "an unknown case";
+  spec.suite = "SharedChanges";
+  spec.name = "Content";
+  EXPECT_EQ(mib("lab"), 2 * 288U);
+  EXPECT_EQ(mib("debug"), 2 * 384U);
+  EXPECT_EQ(resources_for_case(spec, find_topology("stack-three-node"), "lab").memory >> 20, 2 * 640U);
+  spec.kernels = {{2, "kasan"}};
+  EXPECT_EQ(mib("lab"), 288U + 640U);
+}
+
 TEST(Admission, ServersCountAlthoughTheCaseHasNoNodes) {
   const HostResources servers =
       resources_for_case(case_with_nodes(0).spec, find_topology("three-node"), "lab");

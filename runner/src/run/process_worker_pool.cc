@@ -107,10 +107,13 @@ ProcessWorkerPool::WorkerProcess& ProcessWorkerPool::start_worker() {
 }
 
 bool ProcessWorkerPool::assign_trial(WorkerProcess* worker) {
-  if (shutting_down_) return false;
-  std::optional<Trial> trial =
-      request_trial(*strategy_, worker != nullptr && worker->last ? &*worker->last : nullptr);
-  if (!trial) return false;
+  if (shutting_down_ || !stop_reason().empty())
+    waiting_trial_.reset();
+  else if (!waiting_trial_)
+    waiting_trial_ = request_trial(*strategy_, worker != nullptr && worker->last ? &*worker->last : nullptr);
+  if (!waiting_trial_ || (shared_admission_ && !shared_admission_->admit(running_trials(), *waiting_trial_)))
+    return false;
+  std::optional<Trial> trial = std::exchange(waiting_trial_, std::nullopt);
   if (worker == nullptr) worker = &start_worker();
   worker->trial_started_at = Clock::now();
   worker->step.clear();
@@ -158,7 +161,7 @@ void ProcessWorkerPool::poll_workers() {
   // workers see the stop request themselves and send their results.
   if (!stop_.raised()) fds.push_back({stop_.get(), POLLIN, 0});
   if (!limits_.quiet && has_running_trial()) activity_line_.show("running: " + activity_text());
-  ::poll(fds.data(), fds.size(), 1000);
+  ::poll(fds.data(), fds.size(), waiting_trial_ ? 100 : 1000);
   for (size_t i = 0; i < polled.size(); ++i) {
     WorkerProcess& worker = *polled[i];
     forward_stderr(worker);
@@ -242,9 +245,11 @@ void ProcessWorkerPool::on_worker_exit(WorkerProcess& worker) {
   std::erase_if(workers_, [&](const auto& one) { return one.get() == &worker; });
 }
 
-bool ProcessWorkerPool::has_running_trial() const {
-  return std::any_of(workers_.begin(), workers_.end(),
-                     [](const auto& worker) { return worker->current.has_value(); });
+std::vector<const Trial*> ProcessWorkerPool::running_trials() const {
+  std::vector<const Trial*> out;
+  for (const auto& worker : workers_)
+    if (worker->current) out.push_back(&*worker->current);
+  return out;
 }
 
 std::string ProcessWorkerPool::activity_text() const {
@@ -262,7 +267,8 @@ void ProcessWorkerPool::run_until(Strategy& strategy, const std::function<bool()
   strategy_ = &strategy;
   while (!is_done()) {
     assign_trials_to_idle_workers();
-    if (!has_running_trial()) break;
+    if (shared_admission_ && !waiting_trial_) shared_admission_->set_running(running_trials());
+    if (!has_running_trial() && (!waiting_trial_ || !stop_reason().empty())) break;
     poll_workers();
     enforce_budget();
   }

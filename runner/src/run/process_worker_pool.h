@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "run/activity_line.h"
+#include "run/shared_admission.h"
 #include "run/worker_pool.h"
 
 namespace o2lab {
@@ -22,6 +23,8 @@ class ProcessWorkerPool final : public WorkerPool {
   ProcessWorkerPool(WorkerMain main, fs::path run_dir, const Limits& limits, const StopFd& stop);
   ~ProcessWorkerPool() override;
 
+  /// Makes each trial wait until the other commands of a nightly run leave room for it.
+  void share_host(SharedAdmission admission) { shared_admission_.emplace(std::move(admission)); }
   void run_until(Strategy& strategy, const std::function<bool()>& is_done) override;
   void finish(Strategy& strategy) override;
   /// Returns why a worker could not write its whole timeline; empty if all timelines are complete.
@@ -31,7 +34,7 @@ class ProcessWorkerPool final : public WorkerPool {
   struct WorkerProcess;
   WorkerProcess& start_worker();
   /// Sends the next trial to `worker`, or to a new worker if that is null. Returns false if there is no
-  /// trial.
+  /// trial, or if the trial has to wait.
   bool assign_trial(WorkerProcess* worker);
   void assign_trials_to_idle_workers();
   /// Waits up to 1 s for messages from the workers or for a stop request, and handles the messages.
@@ -42,12 +45,15 @@ class ProcessWorkerPool final : public WorkerPool {
   void forward_stderr(WorkerProcess& worker);
   void on_trial_end(WorkerProcess& worker, CaseResult result);
   void on_worker_exit(WorkerProcess& worker);
-  bool has_running_trial() const;
+  std::vector<const Trial*> running_trials() const;
+  bool has_running_trial() const { return !running_trials().empty(); }
   /// Returns "Suite.Case for 83 s, …". With a single worker, the text also has the current step of the case.
   std::string activity_text() const;
 
   const WorkerMain worker_main_;
   Strategy* strategy_ = nullptr;
+  std::optional<SharedAdmission> shared_admission_;
+  std::optional<Trial> waiting_trial_;  ///< taken from the strategy, but not yet admitted
   ActivityLine activity_line_;
   std::vector<std::unique_ptr<WorkerProcess>> workers_;
   std::string timeline_error_;

@@ -93,6 +93,32 @@ class ProcessPoolTest : public testing::Test {
   std::optional<ProcessWorkerPool> pool_;
 };
 
+TEST_F(ProcessPoolTest, WaitsForALabOfTheNight) {
+  HostClaims claims(1, {10, 10});
+  const int other = claims.add(0, LabUse::one), own = claims.add(1, LabUse::many);
+  ASSERT_TRUE(claims.admit_command(other));
+  const SharedClaims shared(claims);
+  const OpenedClaim claim = open_claim(shared.address_of(own)).value();
+  ListStrategy strategy{"Passes", "Other"};
+  start({});
+  pool_->share_host({claim, Admission({}, [](const RegisteredCase&) { return HostResources{1, 1}; }), 1});
+  int polls = 0;
+  pool_->run_until(strategy, [&] { return ++polls > 3; });
+  EXPECT_EQ(polls, 4) << "a waiting trial must keep the run alive";
+  EXPECT_THAT(strategy.received, ElementsAre());
+  shared.update([&](HostClaims& all) { all.remove(other); });
+  pool_->run(strategy);
+  EXPECT_THAT(strategy.received, ElementsAre("Passes", "Other"));
+  shared.update([](HostClaims& all) { EXPECT_TRUE(all.admit_command(all.add(2, LabUse::one))); });
+  pool_->finish(strategy);
+}
+
+TEST_F(ProcessPoolTest, AStaleClaimOpensNoOtherFile) {
+  write_file(dir_.path() / "file", "");
+  fs::create_symlink("file", dir_.path() / "link");
+  EXPECT_FALSE(open_claim((dir_.path() / "link 1").native()));
+}
+
 TEST_F(ProcessPoolTest, RunsEveryTrialAndSumsTheCpuTime) {
   ListStrategy strategy{"Passes", "Fails", "Other"};
   EXPECT_EQ(run(strategy, {.workers = 2}).size(), 3U);

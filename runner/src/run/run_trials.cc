@@ -84,8 +84,11 @@ int run_trials(Strategy& strategy, RunOptions options, WorkerPool::Limits limits
   if (options.run_id.empty()) options.run_id = new_run_id();
   if (options.keep_failed_nodes) limits.trial_timeout = Duration::zero();
   choose_accelerators(options);
+  const OpenedClaim* claim = inherited_claim();
   ProcessWorkerPool pool([&](int number, int fd) { return serve_trials(options, stop, number, fd); },
                          options.results_dir / options.run_id, limits, stop);
+  if (claim != nullptr)
+    pool.share_host({*claim, Admission::for_this_host(options.flavour, options.topology), limits.workers});
   strategy.on_start(pool);
   std::fflush(stdout);
   strategy.run(pool);

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/paths.h"
+#include "base/strings.h"
 #include "run/admission.h"
 #include "run/case_times.h"
 #include "run/rounds.h"
@@ -15,8 +16,9 @@ namespace o2lab::scheduling_simulation_test {
 class SimulatedHost {
  public:
   /// Each recorded case is run `copies` times.
-  SimulatedHost(int cpus, int copies) : cpus_(cpus) {
-    for (const auto& [name, times] : read_case_times(repository_root()))
+  SimulatedHost(int cpus, int copies, const CaseTimesByName& recorded = read_case_times(repository_root()))
+      : cpus_(cpus) {
+    for (const auto& [name, times] : recorded)
       for (int copy = 0; copy < copies; ++copy) {
         RegisteredCase& one = cases_.emplace_back();
         one.spec.name = fmt::format("{}.{}", name, copy);
@@ -94,6 +96,22 @@ TEST(SchedulingSimulation, EndsWithin15PercentOfTheLowerBound) {
       EXPECT_LE(seconds, bound * 1.15);
       EXPECT_GE(seconds, bound * 0.999);
     }
+}
+
+TEST(SchedulingSimulation, TheTwoLongestDefaultCasesDoNotSetTheTimeOn32Cpus) {
+  const std::string selection = read_file(repository_root() / "cases/selection/lab-test.tsv");
+  CaseTimesByName cases = read_case_times(repository_root());
+  std::erase_if(cases,
+                [&](const auto& one) { return !contains(selection, "\n" + one.first + "\tlab-test\t"); });
+  ASSERT_GT(cases.size(), 32U);
+  const double with_all = SimulatedHost(32, 1, cases).run();
+  for (int i = 0; i < 2; ++i)
+    cases.erase(
+        std::ranges::max_element(cases, {}, [](const auto& one) { return one.second.seconds_with_tcg(); }));
+  const double without_longest = SimulatedHost(32, 1, cases).run();
+  fmt::print("lab-test on 32 CPUs: {:.1f} s, without its two longest cases {:.1f} s\n", with_all,
+             without_longest);
+  EXPECT_LE(with_all, without_longest * 1.25) << "split or shorten the longest cases";
 }
 
 }  // namespace o2lab::scheduling_simulation_test
