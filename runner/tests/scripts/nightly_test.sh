@@ -105,6 +105,22 @@ kill_night
 nightly 'a run does not continue after its deadline' 1 '^shard 0 did not finish' continue
 check 'nothing runs after the deadline' test ! -s "$fake/ran"
 
+rows=(--dir "$tmp/rows" --only 'main,old,new' A.Two)
+echo hang >"$fake/once-A.Two"
+start_hanging_night "${rows[@]}"
+check 'the next row builds while the main one runs' until_true 60 test -e "$tmp/rows/latest/old/built"
+kill -TERM "$pid"
+wait "$pid" || true
+check 'the next row waits for a lab, and no further one builds' test ! -s "$fake/ran" -a ! -e "$tmp/rows/latest/new/build.log"
+nightly 'all rows continue after an interruption' 0 '^new +1 +0 ' "${rows[@]}"
+check 'the rows keep their order' test "$(ran_on)" = 'main old new'
+
+printf '%s\n' 'one | bugs | stock | |' 'two | bugs | stock | |' >"$tmp/bugs-table"
+mkfifo "$fake/rows-meet"
+nightly 'a row gets the labs that the previous one leaves' 0 '^one +1 +0 ' --dir "$tmp/shared" --table "$tmp/bugs-table" some-bug --jobs 2 --budget 2m
+nightly 'all rows together keep to --jobs' 4 '^two +0 +0 ' --dir "$tmp/serial" --table "$tmp/bugs-table" some-bug --jobs 1 --budget 5s
+rm "$fake/rows-meet"
+
 commit first
 nightly "a user's tree is not overwritten" 2 'linux: --git would overwrite this directory' --dir "$tmp" --git "$tmp/linux#next"
 nightly 'a tree that cannot be fetched' 3 'main: cannot fetch the tree of --git: fatal: ' --only main --git "$tmp/linux#gone"

@@ -147,4 +147,15 @@ SearchStep next_search_step(const CulpritSearch& search, CommitGraph& commits,
           commits.title_of(chain.front()))};
 }
 
+int trials_expected_on(const std::string& kernel, CulpritSearch search, CommitGraph& commits,
+                       const std::vector<std::string>& suspects, int max) {
+  const bool always_fails = search.count(kernel, kTrialBad) > 0 && search.count(kernel, kTrialGood) == 0;
+  int count = 1;
+  for (; count < max; ++count) {
+    search.trials[kernel] += always_fails ? kTrialBad : kTrialGood;
+    if (next_search_step(search, commits, suspects).kernel != kernel) break;
+  }
+  return count;
+}
+
 }  // namespace o2lab

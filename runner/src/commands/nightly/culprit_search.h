@@ -51,4 +51,9 @@ struct SearchStep {
 SearchStep next_search_step(const CulpritSearch& search, CommitGraph& commits,
                             const std::vector<std::string>& suspects = {});
 
+/// Returns how many trials in a row, at most `max`, the search will request on `kernel`, which is its next
+/// step. These can run in parallel. A trial is expected to pass, unless the kernel has only failed so far.
+int trials_expected_on(const std::string& kernel, CulpritSearch search, CommitGraph& commits,
+                       const std::vector<std::string>& suspects, int max);
+
 }  // namespace o2lab

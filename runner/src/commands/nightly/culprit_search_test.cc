@@ -43,6 +43,13 @@ TEST_F(SearchForCulprit, FindsEachCommit) {
               std::string("commit ") + culprit);
 }
 
+TEST_F(SearchForCulprit, RunsRepeatedTrialsInParallel) {
+  search_.trials = {{kBadEnd, "FpppFFF"}};
+  ASSERT_EQ(next_search_step(search_, *this).kernel, kGoodEnd);
+  EXPECT_EQ(trials_expected_on(kGoodEnd, search_, *this, {}, 33), 8);
+  EXPECT_EQ(trials_expected_on(kGoodEnd, search_, *this, {}, 3), 3);
+}
+
 TEST_F(SearchForCulprit, NamesARangeNextToACommitThatDoesNotBuild) {
   EXPECT_EQ(run([](char commit) {
               return commit == 'f' ? kTrialUnbuildable : commit > 'f' ? kTrialBad : kTrialGood;

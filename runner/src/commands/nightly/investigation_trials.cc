@@ -2,6 +2,7 @@
 #include "commands/nightly/investigation_trials.h"
 
 #include <algorithm>
+#include <random>
 
 #include "base/error.h"
 #include "base/paths.h"
@@ -41,7 +42,7 @@ InvestigationTrials::~InvestigationTrials() {
   if (!has_moved_tree_ || !tree_.is_fetched()) return;
   const std::optional<HostClock::time_point> deadline = std::exchange(night_.children.deadline, std::nullopt);
   try {
-    for (const std::string& commit : lines_of_file(night_.dir / "commit")) tree_.check_out(commit);
+    hold_tree_at_commit_of_night(night_, investigation_.row);
   } catch (const std::exception&) {
     // Each build checks its commit out again.
   }
@@ -51,6 +52,7 @@ InvestigationTrials::~InvestigationTrials() {
 ChildResult InvestigationTrials::build(const std::string& kernel, const fs::path& root) {
   const Investigation& one = investigation_;
   if (rows_.contains(kernel)) return {};
+  const TaskLock lock = night_.children.lock(NightResource::builds);
   if (one.saved_kernels.contains(kernel) &&
       restore_saved_kernels(night_, one.row, night_.options.dir / one.saved_kernels.at(kernel), root)) {
     rows_[kernel] = one.row;
@@ -92,26 +94,23 @@ char InvestigationTrials::judge(const CaseResult& result) const {
   return has_only_older && !was_discarded ? kTrialGood : kTrialInconclusive;
 }
 
-std::optional<char> InvestigationTrials::run(const std::string& kernel) {
-  const Investigation& one = investigation_;
-  const std::string label = kernel.substr(0, 12);
-  const fs::path root = night_.root_of(one.row, label), results = dir_ / label;
-  const ChildResult built = build(kernel, root);
-  if (!night_.children.has_time()) return std::nullopt;
-  if (built.code != 0) {
-    fmt::print("== {}: {}\n", root.filename().native(), built.error);
-    if (!built.is_compile_error && free_bytes(cache_dir()) < kBytesOfFirstBuild)
-      fail(ErrorKind::environment, "{}", built.error);
-    return one.search.is_for_build && compile_error_id(built.error) == compile_error_id(one.finding.summary)
-               ? kTrialBad
-               : kTrialUnbuildable;
-  }
-  if (one.search.is_for_build) return kTrialGood;
+char InvestigationTrials::judge_run(const RunResult& run, const fs::path& root) const {
+  char result = kTrialInconclusive;
+  for (const CaseResult& found : run.cases)
+    if (found.full_name() == investigation_.item) result = judge(found);
+  fmt::print("== {}: {}: {}\n", root.filename().native(), investigation_.item,
+             result == kTrialBad    ? "has the finding"
+             : result == kTrialGood ? "does not have the finding"
+                                    : "inconclusive");
+  return result;
+}
 
+ChildCommand InvestigationTrials::trial_command(const std::string& kernel, const fs::path& root,
+                                                const fs::path& results) const {
+  const Investigation& one = investigation_;
   // The seed may be what makes a case fail. A flaky case gets new seeds, because its rate is compared.
   const std::map<std::string, std::string> options{
-
-      {"--seed", one.search.usual_rate > 0 ? "" : std::to_string(one.seed)},
+      {"--seed", std::to_string(one.search.usual_rate > 0 ? std::random_device()() : one.seed)},
       {"--jobs", "1"},
       {"--repeat", ""},
       {"--bundles", "0"},
@@ -121,19 +120,43 @@ std::optional<char> InvestigationTrials::run(const std::string& kernel) {
   ChildCommand command =
       night_.o2lab(row, root, concatenated({{"run"}, run_arguments_for(night_, row, {one.item}, options)}));
   command.log = dir_ / "trials.log";
-  const size_t earlier_runs = runs_in(results).size();
-  const ChildResult ended = night_.children.run(command);
-  if (!ended.is_result() && !night_.children.has_time()) return std::nullopt;
-  const std::vector<NightRun> runs = runs_in(results);
-  if (runs.size() == earlier_runs) fail(ErrorKind::environment, "cannot run the case again: {}", ended.error);
-  char result = kTrialInconclusive;
-  for (const CaseResult& found : runs.back().run.cases)
-    if (found.full_name() == one.item) result = judge(found);
-  fmt::print("== {}: {}: {}\n", root.filename().native(), one.item,
-             result == kTrialBad    ? "has the finding"
-             : result == kTrialGood ? "does not have the finding"
-                                    : "inconclusive");
-  return result;
+  command.labs = LabUse::one;
+  return command;
+}
+
+std::string InvestigationTrials::run(const std::string& kernel, int count) {
+  const Investigation& one = investigation_;
+  const std::string label = kernel.substr(0, 12);
+  const fs::path root = night_.root_of(one.row, label);
+  const ChildResult built = build(kernel, root);
+  if (!night_.children.has_time()) return "";
+  if (built.code != 0) {
+    fmt::print("== {}: {}\n", root.filename().native(), built.error);
+    if (!built.is_compile_error && free_bytes(cache_dir()) < kBytesOfFirstBuild)
+      fail(ErrorKind::environment, "{}", built.error);
+    return {one.search.is_for_build && compile_error_id(built.error) == compile_error_id(one.finding.summary)
+                ? kTrialBad
+                : kTrialUnbuildable};
+  }
+  if (one.search.is_for_build) return {kTrialGood};
+
+  std::string out;
+  std::optional<std::string> error;
+  int started = 0;
+  night_.children.run_jobs([&]() -> std::optional<ChildJob> {
+    if (started == count || error) return std::nullopt;
+    const fs::path results = dir_ / (++started == 1 ? label : fmt::format("{}.{}", label, started));
+    const auto on_end = [&, results, earlier_runs = runs_in(results).size()](const ChildResult& ended) {
+      if (!ended.is_result() && !night_.children.has_time()) return;
+      if (const std::vector<NightRun> runs = runs_in(results); runs.size() > earlier_runs)
+        out += judge_run(runs.back().run, root);
+      else
+        error = ended.error;
+    };
+    return ChildJob{trial_command(kernel, root, results), on_end};
+  });
+  if (error) fail(ErrorKind::environment, "cannot run the case again: {}", *error);
+  return out;
 }
 
 bool InvestigationTrials::bisect_patches() {
@@ -147,8 +170,10 @@ bool InvestigationTrials::bisect_patches() {
     arguments.insert(arguments.end(), topology, topology + 2);
   if (!one.patch_bisection.empty() && fs::exists(one.patch_bisection + "/bisect.json"))
     arguments = {"bisect", "--resume", one.patch_bisection};
-  const ChildResult ended =
-      night_.children.run(night_.o2lab(one.row, root, concatenated({arguments, {"--results", results}})));
+  ChildCommand command = night_.o2lab(one.row, root, concatenated({arguments, {"--results", results}}));
+  command.labs = LabUse::one;
+  const auto tree = hold_tree_at_commit_of_night(night_, one.row);
+  const ChildResult ended = night_.children.run(command);
   if (fs::exists(results / "latest")) one.patch_bisection = fs::canonical(results / "latest");
   if (ended.code != 0 && !night_.children.has_time()) return false;
   const std::vector<NightRun> runs = runs_in(results);

@@ -16,13 +16,16 @@ class InvestigationTrials {
   ~InvestigationTrials();
 
   KernelTree& tree() { return tree_; }
-  /// Returns the result of one trial, or nothing if the time is up. Throws for an error of the host.
-  std::optional<char> run(const std::string& kernel);
+  /// Runs up to `count` trials in parallel, and returns the results of those that end in time. Throws for an
+  /// error of the host.
+  std::string run(const std::string& kernel, int count);
   /// Runs `o2lab bisect` on the patches, and adds its answer to the remark. Returns false if the time is up.
   bool bisect_patches();
 
  private:
   ChildResult build(const std::string& kernel, const fs::path& root);
+  ChildCommand trial_command(const std::string& kernel, const fs::path& root, const fs::path& results) const;
+  char judge_run(const RunResult& run, const fs::path& root) const;
   char judge(const CaseResult& result) const;
 
   Night& night_;

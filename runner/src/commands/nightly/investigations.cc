@@ -150,8 +150,10 @@ void Investigations::investigate(Investigation& one) {
         one.remark = "the case has failed in another way before, which may have hidden this finding";
       one.is_on_good_kernel = step.is_on_good_kernel;
       if (!step.needs_patch_bisection || trials.bisect_patches()) one.ended_in = night_.name();
-    } else if (const std::optional<char> result = trials.run(step.kernel)) {
-      one.search.trials[step.kernel] += *result;
+    } else {
+      const int count =
+          trials_expected_on(step.kernel, one.search, trials.tree(), suspects, night_.children.lab_count());
+      for (const char result : trials.run(step.kernel, count)) one.search.trials[step.kernel] += result;
     }
     save();
   }

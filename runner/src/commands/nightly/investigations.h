@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Reruns and bisects the new failures of nightly runs. investigations.json is updated after each trial.
+// Reruns and bisects the new failures of nightly runs. investigations.json is updated after each step.
 #pragma once
 
 #include "commands/nightly/culprit_search.h"

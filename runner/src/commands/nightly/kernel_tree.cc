@@ -72,6 +72,7 @@ void KernelTree::initialize() {
 
 std::string KernelTree::fetch(const std::string& revision, const std::string& ref) {
   constexpr const char* kPurpose = "fetch the tree of --git";
+  const TaskLock lock = night_.children.lock(NightResource::git);
   initialize();
   // git offers the server only the commits that a ref names. Earlier releases have left none.
   query({"update-ref", "refs/checked-out", "HEAD"});
@@ -109,6 +110,7 @@ std::string KernelTree::resolve(const std::string& revision) {
 }
 
 void KernelTree::check_out(const std::string& commit) {
+  const TaskLock lock = night_.children.lock(NightResource::git);
   initialize();
   change("check out a commit", {"checkout", "-q", "--force", "--detach", commit});
 }

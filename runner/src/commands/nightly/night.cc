@@ -12,14 +12,15 @@
 #include "base/paths.h"
 #include "base/pattern.h"
 #include "base/strings.h"
-#include "cli/duration_option.h"
 #include "commands/nightly/night_plan.h"
 #include "kernel/cache.h"
 #include "report/json.h"
 
 namespace o2lab {
 
-Night::Night(NightOptions given, const StopFd& stop) : options(std::move(given)), children(stop) {
+Night::Night(NightOptions given, const StopFd& stop)
+    : options(std::move(given)),
+      children(stop, parallel_worker_count(parse_number<int>(options.jobs).value_or(0), Accel::automatic)) {
   std::error_code ignored;
   fs::create_directories(options.dir, ignored);
   if (!fs::is_directory(options.dir, ignored) || ::access(options.dir.c_str(), W_OK) != 0)
@@ -160,15 +161,9 @@ ChildCommand Night::o2lab(const Configuration& row, const fs::path& root,
 
 ChildCommand Night::o2lab_with_budget(const Configuration& row, const fs::path& root,
                                       std::vector<std::string> arguments) const {
-  std::string budget = children.budget_left();
-  if (const auto own = std::ranges::find(arguments, "--budget"); arguments.end() - own > 1) {
-    if (parse_budget(own[1]).value_or(Duration::max()) < parse_budget(budget).value_or(Duration::max()))
-      budget = own[1];
-    arguments.erase(own, own + 2);
-  }
-  arguments.insert(arguments.begin() + 1, {"--budget", budget});
   ChildCommand out = o2lab(row, root, std::move(arguments));
   out.stop = ChildCommand::Stop::itself;
+  out.labs = LabUse::many;
   return out;
 }
 

@@ -54,7 +54,8 @@ struct Night {
   /// The same for o2lab. It updates no build, so that all results of a night are for one kernel.
   ChildCommand o2lab(const Configuration& row, const fs::path& root,
                      std::vector<std::string> arguments) const;
-  /// Also sets --budget to the time left, unless the row has a smaller one.
+  /// The same for a command that can fill the host. Its --budget is the time left when it starts, unless the
+  /// row has a smaller one.
   ChildCommand o2lab_with_budget(const Configuration& row, const fs::path& root,
                                  std::vector<std::string> arguments) const;
 };

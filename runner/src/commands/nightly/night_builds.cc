@@ -108,6 +108,15 @@ void fetch_source_of(Night& night, const Configuration& row) {
   tree.check_out(lines_of_file(file).at(0));
 }
 
+std::unique_ptr<TaskLock> hold_tree_at_commit_of_night(Night& night, const Configuration& row) {
+  KernelTree tree(night, row);
+  // Shards do not bisect, and other hosts read the same tree.
+  if (!tree.is_fetched() || night.options.action == "shard") return nullptr;
+  auto lock = std::make_unique<TaskLock>(night.children.tasks(), NightResource::builds, night.children.rank);
+  for (const std::string& commit : lines_of_file(night.dir / "commit")) tree.check_out(commit);
+  return lock;
+}
+
 Configuration row_for_tree(Configuration row, const fs::path& tree) {
   (contains(row.kernel(), "/") ? row.builds.at(0) : row.variables["KERNEL_SRC"]) = tree;
   return row;

@@ -15,6 +15,10 @@ bool is_configuration_built(const Night& night, const Configuration& row);
 /// Fetches the tree of --git if this row needs it. Throws ErrorKind::environment if that fails.
 void fetch_source_of(Night& night, const Configuration& row);
 
+/// Returns the tree of --git to the commit of the night, and keeps it there while the lock exists. Returns
+/// null if the row has another source, which nothing changes.
+std::unique_ptr<TaskLock> hold_tree_at_commit_of_night(Night& night, const Configuration& row);
+
 /// Builds the row, and the commit of --base for it. Leaves the reason for a failure in the file `problem` or
 /// `compile-error` of the configuration.
 ChildResult build_configuration(Night& night, const Configuration& row);

@@ -25,9 +25,10 @@ struct ItemKind {
   std::vector<std::string> (*findings)(const fs::path& results) = nullptr;
   const char* finding_to_retry = "";  ///< an item with only this finding gets a second attempt
   bool exits_with_0_despite_findings = false;
-  bool is_parallel = false;
+  LabUse labs = LabUse::one;
   bool has_runs = false;         ///< the run directories in `results` go into the history
   bool skips_by_chance = false;  ///< a skipped case of those runs is no loss of coverage
+  bool builds_kernels = true;    ///< its commands may read the kernel tree
   bool needs_checkout = false;
   const char* state_file = nullptr;  ///< a file in `results` that the next night gets
 };

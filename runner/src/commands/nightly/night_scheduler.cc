@@ -3,126 +3,15 @@
 
 #include <algorithm>
 
-#include "base/host_limits.h"
-#include "base/strings.h"
-#include "base/valid_text.h"
 #include "commands/nightly/investigations.h"
 #include "commands/nightly/night_builds.h"
 #include "commands/nightly/night_cases.h"
+#include "commands/nightly/night_item_runner.h"
 #include "commands/nightly/night_matrix.h"
-#include "report/outcome.h"
-#include "run/admission.h"
 
 namespace o2lab {
 
 namespace {
-
-/// Runs the due items of a kind other than `cases`, each with its output in a log.
-class ItemRunner {
- public:
-  ItemRunner(Night& night, const Configuration& row)
-      : night_(night), row_(row), kind_(item_kind_of(row)), dir_(night.shard_dir_of(row)) {}
-
-  void run() {
-    night_.children.run_jobs(kind_.is_parallel ? parallel_items() : 1, [this] { return next_job(); });
-  }
-
- private:
-  int parallel_items() const {
-    constexpr uint64_t kBytesPerLab = 2ULL << 30;
-    return parse_number<int>(night_.options.jobs)
-        .value_or(std::clamp(static_cast<int>(available_memory() / kBytesPerLab), 1,
-                             parallel_worker_count(0, Accel::automatic)));
-  }
-
-  fs::path log_of(const std::string& item) const { return dir_ / (item + ".log"); }
-
-  void copy_state_file(const fs::path& from, const fs::path& to) const {
-    if (kind_.state_file != nullptr && fs::exists(from / kind_.state_file))
-      write_lines(to / kind_.state_file, lines_of_file(from / kind_.state_file));
-  }
-
-  std::optional<ChildJob> next_job() {
-    for (std::vector<std::string> due; !(due = due_items(night_, row_, attempted_)).empty();) {
-      const std::string item = due.front();
-      attempted_.insert(item);
-      ItemCommand next = kind_.command(night_, row_, item, dir_ / item);
-      if (!retried_.contains(item)) write_file(log_of(item), next.skip_reason);
-      if (!next.skip_reason.empty()) {
-        record({item, "skip", next.skip_reason}, Clock::now());
-        continue;
-      }
-      // The runs of an interrupted attempt may have findings.
-      if (!kind_.has_runs && !retried_.contains(item)) fs::remove_all(dir_ / item);
-      const fs::path state = night_.history_file_of(row_).parent_path();
-      if (!fs::exists(dir_ / item)) copy_state_file(state, dir_ / item);
-      next.command.log = log_of(item);
-      return ChildJob{next.command, [this, item, state, began = Clock::now()](const ChildResult& ended) {
-                        copy_state_file(dir_ / item, state);
-                        const ItemResult result = result_of(item, ended);
-                        if (result.findings.size() == 1 && result.findings[0] == kind_.finding_to_retry &&
-                            retried_.insert(item).second)
-                          attempted_.erase(item);
-                        else
-                          record(result, began);
-                      }};
-    }
-    return std::nullopt;
-  }
-
-  /// The tests of a suite that passed before the deadline give the exit code 0.
-  bool was_cut_off(const std::string& item) const {
-    if (!kind_.has_runs || kind_.state_file != nullptr) return false;
-    const std::vector<NightRun> runs = runs_in(dir_ / item);
-    return !runs.empty() && std::ranges::any_of(runs.back().run.cases, is_skipped_for_budget);
-  }
-
-  std::optional<std::string> error_of_last_run(const std::string& item) const {
-    if (const std::vector<NightRun> runs = runs_in(dir_ / item); !runs.empty())
-      for (const CaseResult& one : runs.back().run.cases)
-        if (one.verdict == Verdict::error)
-          return to_truncated_line(one.full_name() + ": " + first_line(one.reason()));
-    return std::nullopt;
-  }
-
-  ItemResult result_of(const std::string& item, const ChildResult& ended) const {
-    if (ended.code == 0 && kind_.exits_with_0_despite_findings)
-      if (const std::vector<std::string> findings = kind_.findings(dir_ / item); !findings.empty())
-        return {.item = item, .result = "fail", .reason = findings.front(), .findings = findings};
-    if (ended.code == 0) return {item, was_cut_off(item) ? "interrupted" : "pass"};
-    if (!night_.children.has_time() && !(kind_.has_runs && ended.code == 1)) return {item, "interrupted"};
-    const std::string log = read_file_or_empty(log_of(item));
-    // The tests of o2lab may call make, which exits with 2 for any failure.
-    const bool has_failed = ended.code == 1 || (ended.code == 2 && kind_.needs_checkout);
-    ItemResult out{item,
-                   has_failed         ? "fail"
-                   : ended.code == 77 ? "skip"
-                                      : "error",
-                   to_truncated_line(last_line(log))};
-    if (out.result == "error" && kind_.has_runs) out.reason = error_of_last_run(item).value_or(out.reason);
-    if (!has_failed) return out;
-    if (kind_.findings != nullptr) out.findings = kind_.findings(dir_ / item);
-    for (const std::string& line : split_lines(log))
-      if (line.starts_with("not ok")) out.findings.push_back(out.reason = to_truncated_line(line));
-    if (out.findings.empty()) out.findings.push_back(fmt::format("failed: see {}.log", item));
-    return out;
-  }
-
-  void record(ItemResult result, TimePoint began) const {
-    result.time = wall_time(began).substr(0, 19) + "Z";
-    result.seconds = (Clock::now() - began) / 1s;
-    result.link = log_of(result.item).lexically_relative(night_.options.dir);
-    fmt::print("{}: {}: {}{}\n", row_.name, result.item, result.result,
-               result.reason.empty() ? "" : ": " + result.reason);
-    append_line(dir_ / "results.jsonl", json_text(nlohmann::json(result)));
-  }
-
-  Night& night_;
-  const Configuration& row_;
-  const ItemKind& kind_;
-  fs::path dir_;
-  std::set<std::string> attempted_, retried_;
-};
 
 Error error_of_child(const ChildResult& result, const std::string& text) {
   return {result.code == 2 ? ErrorKind::input : ErrorKind::environment, text};
@@ -131,8 +20,13 @@ Error error_of_child(const ChildResult& result, const std::string& text) {
 /// Returns the error of a failed build. A compile error is a finding, and not an error of the night.
 MainError build_if_needed(Night& night, const Configuration& row) {
   if (is_configuration_built(night, row)) return std::nullopt;
+  const TaskLock lock = night.children.lock(NightResource::builds);
   fetch_source_of(night, row);
+  // This build must not take time from the main configuration. A later one keeps its priority, because a
+  // bisection may wait for the lock.
+  night.children.has_low_priority = night.children.rank == 1;
   const ChildResult result = build_configuration(night, row);
+  night.children.has_low_priority = false;
   if (result.code == 0 || !night.children.has_time()) return std::nullopt;
   fmt::print("== {}: {}\n", row.name, result.error);
   return result.is_compile_error ? std::nullopt : std::optional(error_of_child(result, result.error));
@@ -152,7 +46,7 @@ MainError run_configuration(Night& night, const Configuration& row) {
   }
   link_root_to_checkout(night.root_of(row));
   if (row.kind != kCasesKind)
-    ItemRunner(night, row).run();
+    run_due_items(night, row);
   else if (const ChildResult result = run_due_cases(night, row);
            !result.is_result() && night.children.has_time())
     throw error_of_child(
@@ -163,41 +57,97 @@ MainError run_configuration(Night& night, const Configuration& row) {
 
 void add_new_failures_of(Night& night, const Configuration& row) {
   if (row.kind == kCasesKind && is_configuration_built(night, row)) rerun_flaky_cases(night, row);
+  const TaskLock lock = night.children.lock(NightResource::investigations);
   Investigations(night).add_new_failures(row, compare_configuration(night, row));
 }
 
+using ConfigurationWork = std::function<MainError(Night&, const Configuration&)>;
+
 /// The other configurations go on after a failed build of the main one, but not after any other error of it,
 /// which the next attempt may not have.
-MainError for_each_configuration(Night& night, const std::function<MainError(const Configuration&)>& work) {
-  MainError out;
-  for (const Configuration& row : NightMatrix(night.options.dir).in_order_of_turns(night.table)) {
-    if (!night.is_selected(row) || !night.children.has_time()) continue;
+class ConfigurationTasks {
+ public:
+  ConfigurationTasks(const Night& night, ConfigurationWork work)
+      : night_(night),
+        tasks_(night.children.tasks()),
+        work_(std::move(work)),
+        rows_(NightMatrix(night.options.dir).in_order_of_turns(night.table)) {
+    std::erase_if(rows_, [&](const Configuration& row) { return !night.is_selected(row); });
+  }
+
+  /// `first` is a further task, which takes precedence over all configurations.
+  MainError run(const std::function<void(Night&)>& first = {}) {
+    if (first) start(-1, first);
+    for (int rank = 0; rank < std::ssize(rows_) && !is_cancelled(rank) && night_.children.has_time();
+         ++rank) {
+      start(rank, [this, &row = rows_[static_cast<size_t>(rank)]](Night& own) { run_row(own, row); });
+      tasks_.wait_until([&] { return next_rank_ > rank || tasks_.has_exception(); });
+    }
+    tasks_.join();
+    return error_;
+  }
+
+ private:
+  bool is_cancelled(int rank) const {
+    return tasks_.has_exception() || (stopped_rank_ && rank > *stopped_rank_);
+  }
+
+  void allow_row_after(int rank) {
+    next_rank_ = std::max(next_rank_, rank + 1);
+    tasks_.notify();
+  }
+
+  void start(int rank, const std::function<void(Night&)>& task) {
+    tasks_.start([this, rank, task] {
+      Night own = night_;
+      own.children.rank = rank;
+      own.children.is_cancelled = [this, rank] { return is_cancelled(rank); };
+      own.children.let_next_row_start = [this, rank] { allow_row_after(rank); };
+      task(own);
+      allow_row_after(rank);
+    });
+  }
+
+  void run_row(Night& night, const Configuration& row) {
+    if (night.children.rank > 0) night.children.output_prefix = row.name + "| ";
     const fs::path dir = night.shard_dir_of(row),
                    problem = (night.options.action == "build" ? night.dir_of(row) : dir) / "problem";
     const auto named = [&](const Error& error) {
       return Error(error.kind(), row.name + ": " + error.what());
     };
     const auto record_time = [&, began = HostClock::now()] {
-      append_line(dir / "seconds", std::to_string((HostClock::now() - began) / 1s));
+      append_line(dir / "seconds",
+                  std::to_string((HostClock::now() - began - night.children.time_without_lab) / 1s));
     };
     fs::create_directories(dir);
     fs::remove(problem);
     try {
-      if (const MainError error = work(row); error && row.is_main) out = named(*error);
+      if (const MainError error = work_(night, row); error && row.is_main) error_ = named(*error);
     } catch (const NightInterrupted&) {
       record_time();
       throw;
     } catch (const Error& error) {
-      if (!night.children.has_time()) break;
+      if (!night.children.has_time()) return;
       write_lines(problem, {error.what()});
-      if (row.is_main) return named(error);
+      if (row.is_main) {
+        error_ = named(error);
+        stopped_rank_ = night.children.rank;
+      }
     }
     record_time();
   }
-  return out;
-}
+
+  const Night& night_;
+  NightTasks& tasks_;
+  ConfigurationWork work_;
+  std::vector<Configuration> rows_;  ///< by rank
+  int next_rank_ = 0;                ///< the last rank that may start
+  std::optional<int> stopped_rank_;
+  MainError error_;
+};
 
 void search_in_part_of_time_left(Night& night, int divisor, const std::string& configuration = "") {
+  const TaskLock lock = night.children.lock(NightResource::investigations);
   std::optional<HostClock::time_point>& deadline = night.children.deadline;
   const std::optional<HostClock::time_point> end = deadline;
   if (end) deadline = HostClock::now() + (*end - HostClock::now()) / divisor;
@@ -212,9 +162,10 @@ void search_in_part_of_time_left(Night& night, int divisor, const std::string& c
 }  // namespace
 
 MainError build_night(Night& night) {
-  return for_each_configuration(night, [&](const Configuration& row) {
-    return planned_items(night, row).empty() ? std::nullopt : build_if_needed(night, row);
-  });
+  const auto build = [](Night& own, const Configuration& row) {
+    return planned_items(own, row).empty() ? std::nullopt : build_if_needed(own, row);
+  };
+  return ConfigurationTasks(night, build).run();
 }
 
 MainError run_night_shard(Night& night) {
@@ -223,16 +174,19 @@ MainError run_night_shard(Night& night) {
   fs::remove(night.dir / "reported");
   // Without a share of their own, the searches of earlier nights would never end on a host that is always
   // busy.
-  if (is_only_host && night.children.deadline) search_in_part_of_time_left(night, 4);
-  MainError error = for_each_configuration(night, [&](const Configuration& row) {
-    MainError failed_build = run_configuration(night, row);
+  const auto continue_searches = [&](Night& own) {
+    if (is_only_host && own.children.deadline) search_in_part_of_time_left(own, 4);
+  };
+  const auto run_and_investigate = [&](Night& own, const Configuration& row) {
+    MainError failed_build = run_configuration(own, row);
+    own.children.let_next_row_start();
     if (is_only_host && !row.is_planned) {
-      add_new_failures_of(night, row);
-      search_in_part_of_time_left(night, 2, row.name);
+      add_new_failures_of(own, row);
+      search_in_part_of_time_left(own, 2, row.name);
     }
     return failed_build;
-  });
-  if (error) return error;
+  };
+  if (MainError error = ConfigurationTasks(night, run_and_investigate).run(continue_searches)) return error;
   if (is_only_host) Investigations(night).run();
   write_lines(night.shard_file(night.shard, "done"), {});
   return std::nullopt;

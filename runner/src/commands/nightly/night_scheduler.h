@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Builds and runs the configurations of a night, one after another, until its time is up.
+// Builds and runs the configurations of a night, until its time is up. Each configuration is a task, which
+// begins to build when the previous one has got its first lab.
 #pragma once
 
 #include "base/error.h"

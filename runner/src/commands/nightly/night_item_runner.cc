@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "commands/nightly/night_item_runner.h"
+
+#include <algorithm>
+
+#include "base/strings.h"
+#include "base/valid_text.h"
+#include "commands/nightly/night_builds.h"
+#include "commands/nightly/night_items.h"
+#include "report/outcome.h"
+
+namespace o2lab {
+
+namespace {
+
+class ItemRunner {
+ public:
+  ItemRunner(Night& night, const Configuration& row)
+      : night_(night), row_(row), kind_(item_kind_of(row)), dir_(night.shard_dir_of(row)) {}
+
+  void run() {
+    night_.children.run_jobs([this] { return next_job(); });
+  }
+
+ private:
+  fs::path log_of(const std::string& item) const { return dir_ / (item + ".log"); }
+
+  void copy_state_file(const fs::path& from, const fs::path& to) const {
+    if (kind_.state_file != nullptr && fs::exists(from / kind_.state_file))
+      write_lines(to / kind_.state_file, lines_of_file(from / kind_.state_file));
+  }
+
+  std::optional<ChildJob> next_job() {
+    for (std::vector<std::string> due; !(due = due_items(night_, row_, attempted_)).empty();) {
+      const std::string item = due.front();
+      attempted_.insert(item);
+      ItemCommand next = kind_.command(night_, row_, item, dir_ / item);
+      if (!retried_.contains(item)) write_file(log_of(item), next.skip_reason);
+      if (!next.skip_reason.empty()) {
+        record({item, "skip", next.skip_reason}, Clock::now());
+        continue;
+      }
+      // The runs of an interrupted attempt may have findings.
+      if (!kind_.has_runs && !retried_.contains(item)) fs::remove_all(dir_ / item);
+      const fs::path state = night_.history_file_of(row_).parent_path();
+      if (!fs::exists(dir_ / item)) copy_state_file(state, dir_ / item);
+      next.command.log = log_of(item);
+      next.command.labs = kind_.labs;
+      return ChildJob{next.command, [this, item, state](const ChildResult& ended) {
+                        copy_state_file(dir_ / item, state);
+                        const ItemResult result = result_of(item, ended);
+                        if (result.findings.size() == 1 && result.findings[0] == kind_.finding_to_retry &&
+                            retried_.insert(item).second)
+                          attempted_.erase(item);
+                        else
+                          record(result, Clock::now() - ended.took);
+                      }};
+    }
+    return std::nullopt;
+  }
+
+  /// The tests of a suite that passed before the deadline give the exit code 0.
+  bool was_cut_off(const std::string& item) const {
+    if (!kind_.has_runs || kind_.state_file != nullptr) return false;
+    const std::vector<NightRun> runs = runs_in(dir_ / item);
+    return !runs.empty() && std::ranges::any_of(runs.back().run.cases, is_skipped_for_budget);
+  }
+
+  std::optional<std::string> error_of_last_run(const std::string& item) const {
+    if (const std::vector<NightRun> runs = runs_in(dir_ / item); !runs.empty())
+      for (const CaseResult& one : runs.back().run.cases)
+        if (one.verdict == Verdict::error)
+          return to_truncated_line(one.full_name() + ": " + first_line(one.reason()));
+    return std::nullopt;
+  }
+
+  ItemResult result_of(const std::string& item, const ChildResult& ended) const {
+    if (ended.code == 0 && kind_.exits_with_0_despite_findings)
+      if (const std::vector<std::string> findings = kind_.findings(dir_ / item); !findings.empty())
+        return {.item = item, .result = "fail", .reason = findings.front(), .findings = findings};
+    if (ended.code == 0) return {item, was_cut_off(item) ? "interrupted" : "pass"};
+    if (!night_.children.has_time() && !(kind_.has_runs && ended.code == 1)) return {item, "interrupted"};
+    const std::string log = read_file_or_empty(log_of(item));
+    // The tests of o2lab may call make, which exits with 2 for any failure.
+    const bool has_failed = ended.code == 1 || (ended.code == 2 && kind_.needs_checkout);
+    ItemResult out{item,
+                   has_failed         ? "fail"
+                   : ended.code == 77 ? "skip"
+                                      : "error",
+                   to_truncated_line(last_line(log))};
+    if (out.result == "error" && kind_.has_runs) out.reason = error_of_last_run(item).value_or(out.reason);
+    if (!has_failed) return out;
+    if (kind_.findings != nullptr) out.findings = kind_.findings(dir_ / item);
+    for (const std::string& line : split_lines(log))
+      if (line.starts_with("not ok")) out.findings.push_back(out.reason = to_truncated_line(line));
+    if (out.findings.empty()) out.findings.push_back(fmt::format("failed: see {}.log", item));
+    return out;
+  }
+
+  void record(ItemResult result, TimePoint began) const {
+    result.time = wall_time(began).substr(0, 19) + "Z";
+    result.seconds = (Clock::now() - began) / 1s;
+    result.link = log_of(result.item).lexically_relative(night_.options.dir);
+    fmt::print("{}: {}: {}{}\n", row_.name, result.item, result.result,
+               result.reason.empty() ? "" : ": " + result.reason);
+    append_line(dir_ / "results.jsonl", json_text(nlohmann::json(result)));
+  }
+
+  Night& night_;
+  const Configuration& row_;
+  const ItemKind& kind_;
+  fs::path dir_;
+  std::set<std::string> attempted_, retried_;
+};
+
+}  // namespace
+
+void run_due_items(Night& night, const Configuration& row) {
+  const auto tree = item_kind_of(row).builds_kernels ? hold_tree_at_commit_of_night(night, row) : nullptr;
+  ItemRunner(night, row).run();
+}
+
+}  // namespace o2lab
