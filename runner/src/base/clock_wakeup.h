@@ -35,7 +35,8 @@ static inline int o2lab_clock_open_pipe(struct o2lab_clock_pipes* pipes, int par
 static inline void o2lab_clock_wake_oversleepers(struct o2lab_clock_pipes* pipes, struct o2lab_clock* clock,
                                                  o2lab_host_ns host_ns) {
   const uint64_t oversleepers = o2lab_clock_claim_oversleepers(clock, host_ns);
-  for (int participant = 0; oversleepers >> participant != 0; ++participant) {
+  for (int participant = 0; participant < O2LAB_CLOCK_MAX_PARTICIPANTS && oversleepers >> participant != 0;
+       ++participant) {
     if ((oversleepers >> participant & 1) == 0) continue;
     const int pipe = o2lab_clock_open_pipe(pipes, participant, 0);
     if (pipe >= 0 && write(pipe, "", 1) < 0) continue;
