@@ -16,6 +16,7 @@ enum {
   MSR_TSC_DEADLINE = 0x6e0,
   APIC_IRR = 0x200,  ///< eight words of pending interrupts, 16 bytes apart
   APIC_LVT_TIMER = 0x320,
+  APIC_LVT0 = 0x350,
   LVT_MASKED = 1 << 16,
   LVT_TIMER_MODE = 3 << 17,
   LVT_TIMER_TSC_DEADLINE = 2 << 17,
@@ -70,6 +71,8 @@ uint64_t wakeup_tsc(int vcpu, bool interrupts_enabled) {
   CALL_KVM(vcpu, KVM_GET_LAPIC, apic);
   for (int i = 0; i < 8; ++i)
     if (apic[APIC_IRR / 4 + 4 * i] != 0) return 0;
+  // The interrupts of the PIC, which Linux uses with `noapic`, do not show in the IRR.
+  if ((apic[APIC_LVT0 / 4] & LVT_MASKED) == 0) return 0;
   // With another timer, as early in the boot, the node stays busy, which is slow but correct.
   const uint32_t timer = apic[APIC_LVT_TIMER / 4];
   if ((timer & LVT_TIMER_MODE) != LVT_TIMER_TSC_DEADLINE) return 0;
