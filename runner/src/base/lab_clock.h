@@ -26,8 +26,8 @@ struct ClockSpeed {
   bool operator==(const ClockSpeed&) const = default;
 };
 
-/// Parses "real", "auto" (idle time is fast-forwarded) or a constant speed from 1 to ClockSpeed::kMaxSpeed.
-/// Throws ErrorKind::input for any other text.
+/// Parses "real", "auto" or "skip" (idle time is fast-forwarded) or a constant speed from 1 to
+/// ClockSpeed::kMaxSpeed. Throws ErrorKind::input for any other text.
 ClockSpeed parse_clock_speed(const std::string& text);
 /// Formats a clock speed as "real", "auto" or a number, which parse_clock_speed() accepts.
 std::string text_of(const ClockSpeed& pace);
@@ -65,6 +65,11 @@ void attach_to_lab_clock(const fs::path& file);
 /// Marks a node as idle and removes its deadline. Call it after the node's QEMU has exited or was stopped,
 /// because such a QEMU cannot do that itself.
 void mark_node_stopped(int node);
+
+/// Returns whether a QEMU of the node has attached to the clock since the last call.
+bool take_clock_attachment(int node);
+/// Returns why a QEMU could not follow the clock and has exited since the last call; normally empty.
+std::string take_clock_error();
 
 /// Marks this thread as busy while the object exists, except inside an IdleScope. An "auto" clock does not
 /// fast-forward meanwhile. Threads without a BusyScope do only short work and are not counted.

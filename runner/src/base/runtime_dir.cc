@@ -46,8 +46,10 @@ std::vector<fs::path> runtime_dir_parent_candidates(const RuntimeEnvironment& he
   std::vector<fs::path> out;
   const bool removed_at_logout =
       here.cleaned_at_logout && here.xdg_runtime_dir == fmt::format("/run/user/{}", here.user);
+  // QEMU may preload a library from the directory, and LD_PRELOAD has no quoting.
+  const bool needs_quoting = here.xdg_runtime_dir.find_first_of(" :$") != std::string::npos;
   if (here.xdg_runtime_dir.starts_with('/') && here.xdg_runtime_dir.size() <= kMaxRuntimeParentLength &&
-      !removed_at_logout)
+      !removed_at_logout && !needs_quoting)
     out.emplace_back(here.xdg_runtime_dir);
   // libvirt syncs small files to disk ten times per node, which takes no time on a RAM file system.
   if (!here.cleaned_at_logout || here.user <= kMaxSystemUid) out.emplace_back("/dev/shm");

@@ -171,7 +171,7 @@ void add_run_options(Args& args, RunOptions& run) {
   add_kernel_option(args, run.flavour);
   add_accel_option(
       args, run,
-      "QEMU accelerator: auto (KVM if it works, for the cases that are faster with it), kvm or tcg");
+      "QEMU accelerator: auto (KVM if it works, for the cases that are faster with it; for all after `o2lab doctor --compare` has passed), kvm or tcg");
   add_clock_option(args, run);
   args.add(
           "--connect", run.libvirt_uri,
@@ -183,9 +183,13 @@ void add_run_options(Args& args, RunOptions& run) {
 
 void add_clock_option(Args& args, RunOptions& run) {
   args.add_callback<std::string>(
-          "--clock", [&run](const std::string& text) { run.clock = parse_clock_speed(text); },
-          "Speed of the virtual clock (lab time) that the nodes, disks, network and checks share. auto: fast-forward while all nodes are idle, and run at the host's speed otherwise; N: run N times as fast as the host's clock; real: use the host's clock. Default: auto for nodes without KVM, but always real for `o2lab up`")
-      .shows_type("auto|real|N")
+          "--clock",
+          [&run](const std::string& text) {
+            run.clock = parse_clock_speed(text);
+            if (text == "skip") run.kvm_may_skip_time = true;
+          },
+          "Speed of the virtual clock (lab time) that the nodes, disks, network and checks share. auto: fast-forward while all nodes are idle, and run at the host's speed otherwise; skip: like auto, but KVM nodes fast-forward even if the host has not passed `o2lab doctor --compare`; N: run N times as fast as the host's clock; real: use the host's clock. Default: auto, but real for KVM nodes on such a host, and for `o2lab up`")
+      .shows_type("auto|skip|real|N")
       .group(kHostOptionsHeading);
 }
 

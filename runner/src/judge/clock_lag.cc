@@ -76,7 +76,7 @@ bool has_definite_kernel_bug_report(const CaseResult& result) {
 
 Duration total_clock_lag(const LabClock* clock, Accel accel, Duration cpu) {
   if (clock == nullptr) return Duration::zero();
-  // With KVM, QEMU cannot see when a vCPU is idle. The lab clock therefore also runs faster while the guest
+  // With KVM and a constant rate, the lab clock also runs faster while the guest
   // computes, and that extra time counts as lag.
   return clock->total_lag() +
          (accel == Accel::kvm ? cpu * (clock->clock_speed().busy_factor - 1) : Duration::zero());

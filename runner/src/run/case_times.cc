@@ -15,7 +15,9 @@
 #include "report/stored_runs.h"
 #include "stats/statistics.h"
 #include "suite/test_result.h"
+#include "vm/kvm_approval.h"
 #include "vm/node_clock.h"
+#include "worker/kvm_choice.h"
 #include "worker/lab_context.h"
 
 namespace o2lab {
@@ -177,9 +179,11 @@ void choose_accelerators(RunOptions& options) {
   if (options.probed_accel->accel != Accel::kvm) return;
   for (const RegisteredCase& one : all_cases())
     if (is_fuzzer_or_suite(one.spec)) add_second_cpu(options, one);
-  if (options.accel != Accel::automatic || options.clock ||
+  options.kvm_may_skip_time = skips_time_under_kvm(options);
+  if (*options.kvm_may_skip_time || options.accel != Accel::automatic || options.clock ||
       default_clock_speed(Accel::tcg, options.libvirt_uri).is_real_time())
     return;
+  options.probed_accel->notice = kvm_approval_of_this_host().text();
   const std::vector<StoredTimes> runs = times_in_history(
       history_file_of(options.results_dir), options.flavour, stored_topology_name(options.topology));
   CaseTimesByName preferred = times_measured_in(runs), fallback = read_case_times(options.repository);

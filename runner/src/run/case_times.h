@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The recorded times of cases, and the accelerator that they suggest. KVM executes faster than TCG, but only
-// TCG can skip idle time. KVM is therefore faster only for a case that computes more than it waits.
+// The recorded times of cases, and the accelerator that they suggest. On a host that is not approved
+// (vm/kvm_approval.h), only TCG skips idle time. KVM is then faster only for a case that computes more than
+// it waits.
 #pragma once
 
 #include <map>

@@ -4,7 +4,6 @@
 #include <unistd.h>
 
 #include <array>
-#include <fstream>
 
 #include "base/archive.h"
 #include "base/error.h"
@@ -15,6 +14,7 @@
 #include "cluster/volume_disks.h"
 #include "stack/stack.h"
 #include "vm/domain_xml.h"
+#include "vm/kvm_approval.h"
 
 namespace o2lab {
 
@@ -46,18 +46,6 @@ std::string normalized_domain_xml(ClusterPlan plan, int number) {
   if (suite_disk(plan.topology)) spec.disks.push_back({Disk::Kind::raw_file, "/suite", "suite"});
   for (Disk& disk : private_disks(plan.topology, "/private")) spec.disks.push_back(std::move(disk));
   return domain_xml(spec);
-}
-
-/// Returns a hash of the host CPU's model and features. Under KVM a guest sees the host's CPU, and keeps
-/// using the features that it found at boot. A host's CPU can change, for example when a cloud machine is
-/// migrated or a microcode update removes TSX.
-std::string host_cpu_hash() {
-  std::ifstream in("/proc/cpuinfo");
-  std::string out;
-  for (std::string line; std::getline(in, line) && !line.empty();)
-    for (const char* key : {"vendor_id", "cpu family", "model", "stepping", "flags"})
-      if (line.starts_with(key)) out += line + '\n';
-  return sha256_of(out);
 }
 
 }  // namespace

@@ -10,4 +10,8 @@ namespace o2lab {
 /// the library is not in the directory of the program.
 fs::path clock_library();
 
+/// Returns a path of `library` that is valid in LD_PRELOAD, which has no quoting. If necessary, that is a new
+/// symbolic link in `dir`.
+fs::path preloadable_path(const fs::path& library, const fs::path& dir);
+
 }  // namespace o2lab

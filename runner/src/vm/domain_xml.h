@@ -26,4 +26,7 @@ struct QemuUser {
 /// spec contradicts itself. `host_cpus` lists the host CPUs on which QEMU may run; empty means all.
 std::string domain_xml(const NodeSpec& spec, const QemuUser& user = {}, const std::string& host_cpus = {});
 
+/// Returns whether the QEMU of the node preloads the library of vm/clock_library.h.
+bool needs_clock_library(const NodeSpec& spec);
+
 }  // namespace o2lab

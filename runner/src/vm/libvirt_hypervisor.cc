@@ -17,10 +17,12 @@
 
 #include "base/cpu_time.h"
 #include "base/host_limits.h"
+#include "base/lab_clock.h"
 #include "base/paths.h"
 #include "base/process.h"
 #include "base/signals.h"
 #include "base/strings.h"
+#include "vm/clock_library.h"
 #include "vm/disk_resize.h"
 #include "vm/domain_xml.h"
 #include "vm/gdb_stub.h"
@@ -186,7 +188,8 @@ void require_readable(const std::string& who, const char* what, const fs::path& 
 
 class LibvirtHypervisor : public Hypervisor {
  public:
-  explicit LibvirtHypervisor(const LibvirtOptions& options) : embedded_(options.uri.empty()) {
+  explicit LibvirtHypervisor(const LibvirtOptions& options)
+      : embedded_(options.uri.empty()), runtime_dir_(options.runtime_dir) {
     const fs::path root = options.runtime_dir / "libvirt";
     redirect_libvirt_messages(options.runtime_dir / "libvirt.log");
     if (embedded_) {
@@ -218,8 +221,9 @@ class LibvirtHypervisor : public Hypervisor {
     const unsigned flags = (embedded_ ? 0U : static_cast<unsigned>(VIR_DOMAIN_START_AUTODESTROY)) |
                            (restored ? static_cast<unsigned>(VIR_DOMAIN_START_PAUSED) : 0U);
     const Connection& connection = connected();
-    const std::string xml = domain_xml(spec, user_, restricted_cpu_list());
+    const std::string xml = domain_xml(with_preloadable_library(spec), user_, restricted_cpu_list());
     DomainHandle handle(virDomainCreateXML(connection.handle.get(), xml.c_str(), flags));
+    const bool is_attached = take_clock_attachment(spec.number);
     if (!handle) fail_libvirt(spec.name, "start it");
     const fs::path pid_file = pid_dir_.empty() ? fs::path() : pid_dir_ / (spec.name + ".pid");
     const auto pid = static_cast<pid_t>(std::atol(read_file_or_empty(pid_file).c_str()));
@@ -231,6 +235,11 @@ class LibvirtHypervisor : public Hypervisor {
     // Create the object first, so that the domain is destroyed if its state cannot be loaded.
     auto created =
         std::make_unique<LibvirtDomain>(std::move(handle), spec.name, pid, embedded_, *connection.events);
+    // The dynamic linker only warns of a library that it cannot preload.
+    if (!spec.clock.file.empty() && !is_attached)
+      fail(ErrorKind::environment,
+           "node{}: QEMU has not attached to the lab clock: check that it can load {}, or use --clock real",
+           spec.number, spec.clock.library.native());
     if (restored) load_devices(domain, spec.name, spec.saved_devices);
     return created;
   }
@@ -265,6 +274,13 @@ class LibvirtHypervisor : public Hypervisor {
     std::unique_ptr<LibvirtEvents> events;
     bool ended = false;
   };
+
+  NodeSpec with_preloadable_library(NodeSpec spec) const {
+    if (needs_clock_library(spec))
+      spec.clock.library =
+          preloadable_path(spec.clock.library.empty() ? clock_library() : spec.clock.library, runtime_dir_);
+    return spec;
+  }
 
   void connect() {
     ConnectionHandle handle = open_connection(uri_);
@@ -305,6 +321,7 @@ class LibvirtHypervisor : public Hypervisor {
   }
 
   bool embedded_;
+  fs::path runtime_dir_;
   std::string uri_;
   QemuUser user_;
   fs::path pid_dir_;

@@ -20,6 +20,7 @@
 #include "base/lab_clock_for_test.h"
 #include "base/process.h"
 #include "base/temporary_dir.h"
+#include "vm/clock_library.h"
 
 namespace o2lab {
 namespace node_clock_test {
@@ -125,6 +126,24 @@ TEST_F(NodeClockTest, InstalledQemuAcceptsTheTscPatch) {
   });
 }
 
+TEST_F(NodeClockTest, LibraryAttachesFromADirectoryWithASpace) {
+  with_own_clock([&] {
+    const auto clock = make({1, 32}, Accel::tcg);
+    const fs::path copy = dir_.path() / "other host" / "clock.so";
+    fs::create_directory(copy.parent_path());
+    fs::copy_file(clock_library(), copy);
+    const auto attaches = [&](const fs::path& library) {
+      Process::start({{"qemu-system-x86_64", "--version"},
+                      {{"LD_PRELOAD", library}, {O2LAB_CLOCK_FILE, clock->file()}, {O2LAB_CLOCK_NODE, "2"}},
+                      dir_.path() / "output"})
+          .wait(Deadline::in_host_time(60s));
+      return take_clock_attachment(2);
+    };
+    EXPECT_TRUE(attaches(preloadable_path(copy, dir_.path())));
+    EXPECT_FALSE(attaches(copy));
+  });
+}
+
 TEST_F(NodeClockTest, IsNotCreatedWhereNodesCannotFollowIt) {
   EXPECT_EQ(make({}, Accel::tcg), nullptr);
   EXPECT_THROW(make_lab_clock(dir_.path() / "clock", {4, 4}, Accel::tcg, "qemu:///system"), Error);
@@ -166,6 +185,8 @@ TEST_F(NodeClockTest, KvmGuestsGetTheClockRate) {
   with_own_clock([&] {
     EXPECT_EQ(node_clock(make({4, 4}, Accel::kvm).get(), Accel::kvm).rate, 4);
     EXPECT_EQ(node_clock(make({4, 4}, Accel::tcg).get(), Accel::tcg).rate, 1);
+    EXPECT_EQ(node_clock(make({1, 64}, Accel::kvm).get(), Accel::kvm).rate, kSkippingClockRate);
+    EXPECT_EQ(node_clock(make({1, 64}, Accel::tcg).get(), Accel::tcg).rate, 1);
   });
 }
 

@@ -50,6 +50,10 @@ std::optional<Finding> infrastructure_failure_finding(LabContext& lab, size_t fi
   Finding finding{"the connection to libvirt has ended, and with it the nodes: was its daemon restarted?"};
   finding.kind = FindingKind::lab;
   if (lab.services().hypervisor->was_disconnected()) return finding;
+  if (const std::string error = take_clock_error(); !error.empty()) {
+    finding.text = fmt::format("a QEMU could not follow the lab clock: {}: use --clock real", error);
+    return finding;
+  }
   const std::vector<Event> died = disk_path_deaths(lab.events(), first_event);
   if (died.empty()) return {};
   finding.text = fmt::format("the program that serves node{} its disk has died: {}{}", died[0].node,

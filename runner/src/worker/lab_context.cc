@@ -14,8 +14,10 @@
 #include "judge/finding_id.h"
 #include "kernel/custom_kernels.h"
 #include "stack/o2cb_script.h"
+#include "vm/kvm_approval.h"
 #include "vm/libvirt_hypervisor.h"
 #include "worker/host_info.h"
+#include "worker/kvm_choice.h"
 
 namespace o2lab {
 
@@ -70,6 +72,9 @@ LabContext::LabContext(const RunOptions& options, const StopFd& stop, const Make
   const ImageBuild& first_image = image(has_default ? "default" : find_topology(result_.topology).image);
   const ResolvedAccel accel = options.probed_accel ? *options.probed_accel : resolve(options.accel);
   accel_ = accel.accel;
+  kvm_skips_time_ = accel_ == Accel::kvm && skips_time_under_kvm(options);
+  if (const std::string missing = kvm_skips_time_ ? missing_kvm_clock_feature() : ""; !missing.empty())
+    fail(ErrorKind::environment, "KVM cannot skip idle time: {}: use --accel tcg", missing);
   if (!accel.notice.empty() && options.lab_number_in_run <= 1)
     fmt::print(stderr, "o2lab: {}\n", accel.notice);
 
@@ -133,11 +138,12 @@ Accel LabContext::accel_for(const CaseSpec& spec) const {
 }
 
 ClockSpeed LabContext::default_clock_pace(Accel accel) const {
+  if (kvm_skips_time_) return parse_clock_speed("auto");
   return options_.clock.value_or(default_clock_speed(accel, options_.libvirt_uri));
 }
 
 void LabContext::set_accel_and_clock(Accel accel, const ClockSpeed& wanted) {
-  const ClockSpeed pace = speed_for_accel(wanted, accel, load_per_cpu());
+  const ClockSpeed pace = kvm_skips_time_ ? wanted : speed_for_accel(wanted, accel, load_per_cpu());
   if (accel == accel_ && pace == clock_speed_) return;
   accel_ = accel;
   clock_speed_ = pace;

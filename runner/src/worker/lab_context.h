@@ -106,6 +106,7 @@ class LabContext {
   std::unique_ptr<EventLog> events_;
   WaitHub hub_;
   Accel accel_ = Accel::tcg;
+  bool kvm_skips_time_ = false;
   std::optional<StoppableClock> stoppable_clock_;
   std::unique_ptr<LabClock> clock_;
   ClockSpeed clock_speed_;  ///< the speed of clock_

@@ -27,6 +27,7 @@ struct RunOptions {
   std::optional<ResolvedAccel> probed_accel;  ///< the result of resolve(accel); empty: the lab probes itself
   /// If set, only these cases and those that run in real time use KVM. The others use TCG to skip idle time.
   std::optional<std::set<std::string>> kvm_cases;
+  std::optional<bool> kvm_may_skip_time;  ///< empty: if the host is approved; see worker/kvm_choice.h
   std::optional<ClockSpeed>
       clock;                ///< speed of the lab's clock relative to the host's; empty: default_clock_speed()
   std::string libvirt_uri;  ///< libvirt URI; empty: use libvirt's embedded QEMU driver

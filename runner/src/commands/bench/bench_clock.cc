@@ -31,7 +31,7 @@ IdleSkipBenchmark::IdleSkipBenchmark(ManualLab& lab, const RunOptions& options, 
     : lab_(lab), options_(options), stop_(stop) {
   if (lab.context().accel() == Accel::kvm)
     wall_to_cpu_ratio_.unavailable_reason = default_to_short_timeouts_ratio_.unavailable_reason =
-        "idle time cannot be skipped with KVM, because the nodes read the host's clock directly";
+        "measured only with --accel tcg: for KVM, run `o2lab doctor --compare`";
 }
 
 IdleSkipBenchmark::WallAndCpuSeconds IdleSkipBenchmark::time_idle_case(const char* clock,
