@@ -19,6 +19,7 @@
 #include "run/first_lines.h"
 #include "run/run_trials.h"
 #include "script/script_case.h"
+#include "worker/kvm_choice.h"
 
 namespace o2lab {
 
@@ -285,7 +286,7 @@ int run_fuzz_strategy(FuzzStrategy& strategy, RunOptions run, int workers, const
   // Unlike most cases, a search keeps a CPU busy.
   if (workers == 0)
     workers = std::clamp(static_cast<int>(std::thread::hardware_concurrency()), 1,
-                         parallel_worker_count(0, run.accel));
+                         parallel_worker_count(0, accel_for_admission(run)));
   return run_trials(strategy, run, {.workers = workers, .quiet = true}, stop);
 }
 

@@ -13,6 +13,7 @@
 #include "run/case_times.h"
 #include "run/shared_admission.h"
 #include "worker/host_info.h"
+#include "worker/kvm_choice.h"
 
 namespace o2lab {
 
@@ -135,7 +136,7 @@ int fixed_worker_count(int jobs, const RunOptions& options, const std::vector<co
   const RegisteredCase* largest =
       std::ranges::max(cases, {}, [](const RegisteredCase* one) { return one->spec.nodes; });
   const auto fits = fits_this_host(options);
-  const int max_workers = parallel_worker_count(jobs, options.accel);
+  const int max_workers = parallel_worker_count(jobs, accel_for_admission(options));
   std::vector<const RegisteredCase*> running{largest};
   while (std::ssize(running) < max_workers && fits(running, *largest)) running.push_back(largest);
   return static_cast<int>(running.size());
