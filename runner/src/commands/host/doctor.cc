@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // `o2lab doctor` checks that this host has the programs, disk space, kernels and image that a lab needs.
+// With KVM, it also checks the lab's clock.
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 
 #include "base/error.h"
@@ -12,10 +14,14 @@
 #include "base/process.h"
 #include "base/valid_text.h"
 #include "cli/command.h"
+#include "cli/prepare_run.h"
+#include "commands/host/accel_runs.h"
+#include "commands/host/clock_check.h"
 #include "disk/nbdkit_disk_path.h"
 #include "kernel/builds.h"
 #include "kernel/node_builds.h"
 #include "vm/accel.h"
+#include "vm/kvm_approval.h"
 #include "worker/preflight.h"
 
 namespace o2lab {
@@ -23,8 +29,10 @@ namespace o2lab {
 namespace {
 
 struct DoctorOptions {
-  fs::path results = default_run_options().results_dir;
-  bool json = false;
+  RunOptions run = default_run_options();
+  bool json = false, compare = false;
+  std::vector<std::string> patterns;
+  int jobs = 0;
 };
 
 enum class CheckLevel { good, note, bad };
@@ -72,9 +80,9 @@ HostCheckResult check_kernel_build(const fs::path& root, const char* flavour, Ch
   }
 }
 
-std::vector<HostCheckResult> check_host(const fs::path& root, const fs::path& results) {
+std::vector<HostCheckResult> check_host(const RunOptions& run, const KvmProbe& kvm) {
+  const fs::path &root = run.repository, &results = run.results_dir;
   std::vector<HostCheckResult> out;
-  const KvmProbe kvm = probe_kvm();
   out.push_back({kvm.usable ? CheckLevel::good : CheckLevel::note, "KVM",
                  kvm.usable ? kvm.reason : kvm.reason + "; TCG is used instead"});
   out.push_back(
@@ -103,7 +111,7 @@ std::vector<HostCheckResult> check_host(const fs::path& root, const fs::path& re
   std::error_code ignored;
   fs::create_directories(results, ignored);
   out.push_back(check_free_space("results", results, 1ULL << 30));
-  out.push_back(check_kernel_build(root, default_kernel(root).c_str(), CheckLevel::bad));
+  out.push_back(check_kernel_build(root, run.flavour.c_str(), CheckLevel::bad));
   out.push_back(check_kernel_build(root, "debug", CheckLevel::note));
   try {
     out.push_back({CheckLevel::good, "image", load_image(root, "default").dir.native()});
@@ -118,28 +126,91 @@ const char* level_label(CheckLevel level) {
   return level == CheckLevel::good ? "ok" : level == CheckLevel::note ? "note" : "MISSING";
 }
 
-}  // namespace
+bool lacks_requirement(const std::vector<HostCheckResult>& checks) {
+  return std::ranges::count(checks, CheckLevel::bad, &HostCheckResult::level) > 0;
+}
 
-static int run_doctor(const DoctorOptions& options) {
-  const std::vector<HostCheckResult> checks = check_host(repository_root(), options.results);
+/// Returns whether the checks have run and passed. A failure is only a note, because TCG remains.
+bool add_clock_checks(const DoctorOptions& options, const StopFd& stop, std::vector<HostCheckResult>& out) {
+  const RunOptions& run = options.run;
+  const KvmApproval::State state = kvm_approval_of_this_host().state;
+  if (state == KvmApproval::State::unsupported || lacks_requirement(out)) return false;
+  if (!kernel_is_built(run.repository, run.flavour) || !image_is_built(run.repository, "default")) {
+    out.push_back({CheckLevel::note, "clock under KVM", "not checked: the kernel or the image is not built"});
+    return false;
+  }
+  std::string failure;
+  try {
+    for (const ClockCheck& check : check_clock_under_kvm(run, stop)) {
+      out.push_back({check.passed ? CheckLevel::good : CheckLevel::note, check.name,
+                     (check.passed ? "" : "FAILED: ") + check.text});
+      if (!check.passed && failure.empty()) failure = "a check of the clock has failed: " + check.text;
+    }
+  } catch (const Error& error) {
+    if (stop.raised()) throw;
+    out.push_back({CheckLevel::bad, "clock under KVM", error.what()});
+    return false;
+  }
+  // A refusal of an untested host would also cancel the comparison of its first night.
+  if (!failure.empty() && (options.compare || state == KvmApproval::State::approved))
+    KvmApprovalFile::of_this_host().write(false, failure);
+  return failure.empty();
+}
+
+/// Returns the exit code.
+int print_host_checks(const DoctorOptions& options, const std::vector<HostCheckResult>& checks) {
   nlohmann::ordered_json out = nlohmann::ordered_json::array();
-  bool bad = false;
   for (const HostCheckResult& result : checks) {
-    bad = bad || result.level == CheckLevel::bad;
     out.push_back(
         {{"what", result.checked_item}, {"state", level_label(result.level)}, {"text", result.text}});
     if (!options.json)
       fmt::print("{:<8} {:<18} {}\n", level_label(result.level), result.checked_item, result.text);
   }
   if (options.json) fmt::print("{}\n", json_text(out, 2));
-  return bad ? 3 : 0;
+  return lacks_requirement(checks) ? 3 : 0;
 }
+
+int check_kvm_host(const DoctorOptions& options, const KvmProbe& kvm, const StopFd& stop) {
+  if (options.compare) prepare_run(options.run, stop);
+  std::vector<HostCheckResult> checks = check_host(options.run, kvm);
+  const bool clock_works = add_clock_checks(options, stop, checks);
+  const KvmApproval approval = kvm_approval_of_this_host();
+  if (!options.compare)
+    checks.push_back({approval.state == KvmApproval::State::approved ? CheckLevel::good : CheckLevel::note,
+                      "--accel auto", approval.text()});
+  if (const int code = print_host_checks(options, checks); code != 0 || !options.compare) return code;
+  if (clock_works) return run_under_both_accelerators(options.run, options.patterns, options.jobs, stop);
+  fmt::print("\n{}\n", approval.text());
+  return 1;
+}
+
+}  // namespace
 
 int doctor_command(Args& args) {
   DoctorOptions options;
-  args.add_flag("--json", options.json, "Print JSON");
+  const Args::Option json = args.add_flag("--json", options.json, "Print JSON");
+  const Args::Option compare =
+      args.add_flag(
+              "--compare", options.compare,
+              "Run the default selection under KVM and under TCG, and print verdicts, fence times and CPU time side by side. If they agree and KVM is faster, --accel auto uses KVM for all cases, until the host's kernel, CPU or QEMU changes. Otherwise the exit code is 1")
+          .excludes(json);
+  args.add("--cases", options.patterns, "Compare these cases instead, without approving the host")
+      .shows_type("PATTERN")
+      .needs(compare);
+  add_jobs_option(args, options.jobs, "Compare N cases in parallel");
+  add_kernel_option(args, options.run.flavour);
+  add_results_option(args, options.run.results_dir);
   if (!args.parse()) return 0;
-  return run_doctor(options);
+  const KvmProbe kvm = probe_kvm();
+  if (const std::string missing = kvm.usable ? missing_kvm_clock_feature() : kvm.reason;
+      options.compare && !missing.empty())
+    fail(ErrorKind::environment, "--compare: only TCG can skip idle time on this host: {}", missing);
+  if (!kvm.usable) return print_host_checks(options, check_host(options.run, kvm));
+  return run_supervised([&](const StopFd& stop) {
+    const int code = check_kvm_host(options, kvm, stop);
+    std::fflush(stdout);
+    return code;
+  });
 }
 
 }  // namespace o2lab

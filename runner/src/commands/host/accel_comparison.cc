@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "commands/host/accel_comparison.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/pattern.h"
+#include "judge/bug_effects.h"
+
+namespace o2lab {
+
+namespace {
+
+/// A retry may have run in real time, so its verdict says nothing about the clock.
+bool was_retried_for_the_host(const CaseResult& result) {
+  return result.attempts > 1 && std::ranges::none_of(result.known_bugs, [](const auto& bug) {
+           return bug.second == bug_effect::kRetried;
+         });
+}
+
+std::string compared_verdict_text(const CaseResult& result) {
+  if (result.failed_as_expected()) return "known";
+  return result.verdict == Verdict::pass && was_retried_for_the_host(result) ? "retry"
+                                                                             : name_of(result.verdict);
+}
+
+/// A known bug need not show in every run.
+bool verdicts_agree(const CaseResult& tcg, const CaseResult& kvm) {
+  return tcg.has_verdict() == kvm.has_verdict() && tcg.failed() == kvm.failed() &&
+         (kvm.failed() || !was_retried_for_the_host(kvm));
+}
+
+/// A fault meets the heartbeat and the keepalive at any phase of their periods of 2 s. A wide window shows
+/// that the case has further sources of variation.
+Duration fence_time_tolerance(const Interval& interval) {
+  const Duration window = interval.upper.value_or(0s) - interval.lower.value_or(0s);
+  return std::max<Duration>(4s, window / 2);
+}
+
+struct CaseCosts {
+  double cpu = 0, real = 0;  ///< in seconds
+
+  /// Returns the costs of this one result.
+  CaseCosts add(const CaseResult& result) {
+    const auto metric = result.facts.find("node_cpu_seconds");
+    const CaseCosts one{metric == result.facts.end() ? 0 : metric->second, to_seconds(result.waited())};
+    cpu += one.cpu;
+    real += one.real;
+    return one;
+  }
+};
+
+class AccelTable {
+ public:
+  void add_case(const CaseResult& tcg, const CaseResult& kvm) {
+    const std::string on_tcg = compared_verdict_text(tcg), on_kvm = compared_verdict_text(kvm);
+    const bool agrees = verdicts_agree(tcg, kvm);
+    rows_ += row(on_tcg, on_kvm, tcg_.add(tcg), kvm_.add(kvm), marked(tcg.full_name(), agrees));
+    if (!agrees)
+      differences_.push_back(fmt::format("{}: {} under TCG, {} under KVM", tcg.full_name(), on_tcg, on_kvm));
+    if (kvm.has_verdict()) ++(kvm.failed() ? failed_ : passed_);
+    add_fence_times(tcg, kvm);
+  }
+
+  std::string text() const {
+    return "verdict      CPU s of nodes          real s   fence time, s\n"
+           "TCG   KVM       TCG     KVM     TCG     KVM     TCG     KVM\n" +
+           rows_ + row("", "", tcg_, kvm_, "total");
+  }
+
+  AccelComparison conclude() const {
+    using Outcome = AccelComparison::Outcome;
+    if (!differences_.empty())
+      return {Outcome::kvm_is_worse,
+              differences_.front() +
+                  (differences_.size() > 1 ? fmt::format(" (and {} more)", differences_.size() - 1) : ""),
+              text()};
+    if (passed_ <= failed_)
+      return {Outcome::inconclusive, "too few cases pass on this kernel: choose another with --kernel",
+              text()};
+    return {kvm_.real < tcg_.real ? Outcome::kvm_is_better : Outcome::kvm_is_worse,
+            fmt::format("the results agree, and the cases took {:.0f} s under KVM and {:.0f} s under TCG",
+                        kvm_.real, tcg_.real),
+            text()};
+  }
+
+ private:
+  static std::string marked(const std::string& name, bool agrees) {
+    return agrees ? name : name + "  DIFFERS";
+  }
+
+  static std::string row(const std::string& on_tcg, const std::string& on_kvm, CaseCosts tcg, CaseCosts kvm,
+                         const std::string& name) {
+    return fmt::format("{:<5} {:<5}{:8.1f}{:8.1f}{:8.1f}{:8.1f}{:18}{}\n", on_tcg, on_kvm, tcg.cpu, kvm.cpu,
+                       tcg.real, kvm.real, "", name);
+  }
+
+  /// A fence of only one run is not compared: a case may allow several outcomes, and judges them itself.
+  void add_fence_times(const CaseResult& tcg, const CaseResult& kvm) {
+    std::vector<Interval> unpaired = kvm.intervals;
+    for (const Interval& one : tcg.intervals) {
+      const auto other = std::ranges::find(unpaired, one.name, &Interval::name);
+      if (!is_fence_interval_name(one.name) || other == unpaired.end()) continue;
+      const std::optional<Duration> measured = other->measured;
+      unpaired.erase(other);
+      if (!one.measured || !measured) continue;
+      const bool agrees = std::chrono::abs(*one.measured - *measured) <= fence_time_tolerance(one);
+      const double on_tcg = to_seconds(*one.measured), on_kvm = to_seconds(*measured);
+      rows_ += fmt::format("{:51.1f}{:8.1f}    {}\n", on_tcg, on_kvm, marked(one.name, agrees));
+      if (!agrees)
+        differences_.push_back(fmt::format("{}: a fence after {:.1f} s under TCG, {:.1f} s under KVM",
+                                           tcg.full_name(), on_tcg, on_kvm));
+    }
+  }
+
+  static bool is_fence_interval_name(const std::string& name) {
+    return wildcard_matches("node*: fault to * reset", name);  // see fence_interval_name()
+  }
+
+  std::string rows_;
+  std::vector<std::string> differences_;
+  CaseCosts tcg_, kvm_;
+  int passed_ = 0, failed_ = 0;
+};
+
+}  // namespace
+
+AccelComparison compare_accelerator_runs(const RunResult& tcg, const RunResult& kvm) {
+  std::map<std::string, const CaseResult*> by_name;
+  for (const CaseResult& one : tcg.cases) by_name[one.full_name()] = &one;
+  AccelTable table;
+  std::string gap;
+  for (const auto& [name, one] : by_name) {
+    const auto other = std::ranges::find(kvm.cases, name, &CaseResult::full_name);
+    if (other == kvm.cases.end())
+      gap = name + " did not run under KVM";
+    else
+      table.add_case(*one, *other);
+    if (one->verdict == Verdict::error) gap = name + " has no verdict under TCG";
+  }
+  for (const RunResult* run : {&tcg, &kvm})
+    if (!run->unfinished.empty()) gap = "a run is unfinished: " + run->unfinished;
+  if (!gap.empty()) return {AccelComparison::Outcome::inconclusive, gap, table.text()};
+  return table.conclude();
+}
+
+}  // namespace o2lab
