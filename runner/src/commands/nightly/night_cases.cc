@@ -7,6 +7,7 @@
 
 #include "base/strings.h"
 #include "caseapi/case_stacks.h"
+#include "commands/nightly/night_accelerators.h"
 #include "commands/nightly/night_builds.h"
 #include "commands/nightly/night_comparison.h"
 #include "commands/nightly/night_items.h"
@@ -152,6 +153,7 @@ bool has_unfinished_run(const Night& night, const Configuration& row) {
 }
 
 ChildResult run_due_cases(Night& night, const Configuration& row) {
+  compare_accelerators_if_untested(night, row);
   const HistoryForRuns history(night, row);
   const fs::path results = night.shard_dir_of(row);
   std::set<std::string> attempted;
@@ -168,6 +170,7 @@ ChildResult run_due_cases(Night& night, const Configuration& row) {
     if (!result.is_result()) return result;
   }
   if (fs::exists(night.dir_of(row) / "base-kernels")) run_cases_on_base(night, row);
+  rerun_kvm_failures_under_tcg(night, row);
   return {};
 }
 

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "base/strings.h"
+#include "commands/nightly/night_accelerators.h"
 #include "commands/nightly/nightly_report_html.h"
 #include "commands/nightly/nightly_report_text.h"
 
@@ -40,6 +41,7 @@ class ConfigurationNotes {
     for (const StoredCase& one : comparison.tonight)
       if (one.has_verdict()) entry_["open"].erase(one.name);
     add_build_notes();
+    for (const std::string& text : accelerator_remarks(night_, row_)) add(Topic::remark, text);
     for (const NightlyCase& one : comparison.report.cases) add_case(one, investigations.all());
     add_changes(comparison.report);
     add_gaps();
@@ -174,14 +176,16 @@ class ConfigurationNotes {
       if (standing.novelty == Novelty::known ||
           (has_search && !standing.bug.empty() && search->is_on_good_kernel))
         continue;
-      const std::string text = fmt::format("{} ({})", standing.finding.summary, standing.explanation);
+      const std::string under_tcg = tcg_rerun_suffix(night_, row_, name);
+      const std::string text =
+          fmt::format("{} ({}){}", standing.finding.summary, standing.explanation, under_tcg);
       if (standing.novelty == Novelty::flaky &&
           std::ranges::none_of(one.findings, &FindingStanding::needs_rerun))
         return add(Topic::flaky, fmt::format("{}: flaky: {}", name, text));
       const bool has_base = !night_.base().empty();
       const std::string continuing = fmt::format(
-          "{}: {}: {}{}", name, has_base ? "also on the base" : "still failing", standing.finding.summary,
-          has_search && !search->culprit.empty() ? "; caused by " + search->culprit : "");
+          "{}: {}: {}{}{}", name, has_base ? "also on the base" : "still failing", standing.finding.summary,
+          has_search && !search->culprit.empty() ? "; caused by " + search->culprit : "", under_tcg);
       keep_open(one.key.name, true, continuing);
       if (standing.novelty != Novelty::is_new) return add(Topic::still_failing, continuing);
       if (!has_base || !has_search || !search->is_on_good_kernel)
