@@ -42,6 +42,8 @@ int run_under_both_accelerators(const RunOptions& options, const std::vector<std
   // A part of the default selection must not pass for the whole.
   for (const char* name : {"GTEST_FILTER", "GTEST_REPEAT", "GTEST_TOTAL_SHARDS", "GTEST_SHARD_INDEX"})
     ::unsetenv(name);
+  // The lab of the clock checks has set this to a file in its runtime directory, which is gone.
+  ::unsetenv("LIBVIRT_LOG_OUTPUTS");
   const KvmApprovalFile file = KvmApprovalFile::of_this_host();
   const fs::path dir = options.results_dir / "accelerators" / new_run_id();
   std::vector<std::string> arguments = patterns;
