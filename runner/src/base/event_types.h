@@ -71,6 +71,12 @@ inline constexpr EventType kServerShutdownFailed{event_source::kLab, "servers_le
 inline constexpr EventType kCaseStarted{event_source::kCase, "started"};
 /// The cluster is ready, and the body of the case begins.
 inline constexpr EventType kCaseBodyStarted{event_source::kCase, "body"};
+/// The survivors must start the recovery of a silent node between "from_ns" and "to_ns" after its last sign.
+inline constexpr EventType kStackBounds{event_source::kCase, "bounds"};
+/// The end of the output of the command that has failed a script.
+inline constexpr EventType kFailedCommandOutput{event_source::kCase, "output"};
+/// The body of the case has ended. What follows is the lab's own work.
+inline constexpr EventType kAuditsStarted{event_source::kCase, "audits"};
 /// The case has called step().
 inline constexpr EventType kCaseStep{event_source::kCase, "step"};
 /// The case has measured the time between two events and compared it with the allowed minimum and maximum.
@@ -219,6 +225,8 @@ inline constexpr EventType kSelfFence{event_source::kConsole, "ocfs2_fence"};
 inline constexpr EventType kTraceLine{event_source::kTrace, "line"};
 /// Maps the timestamps of one boot of the node to lab time.
 inline constexpr EventType kGuestClock{event_source::kTrace, "guest_clock"};
+/// A daemon on the node has logged a line.
+inline constexpr EventType kSyslogLine{event_source::kTrace, "syslog"};
 /// A program has written to trace_marker.
 inline constexpr EventType kTraceMarker{event_source::kTrace, "tracing_mark_write"};
 /// The node has written its disk heartbeat.

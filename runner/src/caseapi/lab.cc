@@ -98,7 +98,15 @@ Lab::Lab(const CaseSpec& spec, Cluster& cluster, O2cb& o2cb, WaitHub& hub, Event
       record_(record),
       faults_disabled_(no_faults),
       seed_(seed),
-      replayed_schedule_(replayed) {}
+      replayed_schedule_(replayed) {
+  // On the other stacks, the case or a cluster manager decides when a node is dead.
+  if (!stack_of(topology()).runs_any_case) return;
+  const StackBounds bounds = stack_->bounds();
+  events_.add(0, event_type::kStackBounds,
+              {{"from_ns", bounds.dead_earliest.count()},
+               {"to_ns", bounds.dead_latest.count()},
+               {"volumes", spec.volumes}});
+}
 
 O2cb& Lab::o2cb() {
   if (!has_o2cb())

@@ -15,7 +15,6 @@
 
 #include "base/archive.h"
 #include "base/error.h"
-#include "base/log_event_types.h"
 #include "base/valid_text.h"
 
 namespace o2lab {

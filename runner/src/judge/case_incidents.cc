@@ -10,8 +10,6 @@
 #include "incident/recovery_message.h"
 #include "judge/case_deaths.h"
 #include "judge/timeline.h"
-#include "stack/corosync.h"
-#include "stack/stack.h"
 #include "workload/blocked_operation.h"
 
 namespace o2lab {
@@ -87,26 +85,22 @@ void drop_events_of_leaving_nodes(std::vector<FailoverEvent>& events) {
   });
 }
 
-void add_detection_bounds(Incident& incident, const Topology& topology) {
-  IncidentPhase& detection = incident.phase(FailoverPhase::detection);
-  if (!detection.begin) return;
-  const StackRow& stack = stack_of(topology);
-  if (stack.o2cb == HeartbeatMode::disk) {
-    // With several regions, the heartbeat can go on until the death.
-    detection.earliest_end = *detection.begin + topology.dead_earliest();
-    detection.latest_end =
-        (topology.volumes > 1 ? incident.died_at : *detection.begin) + topology.dead_latest();
-  } else if (!incident.fenced_itself && incident.phase(FailoverPhase::fence).begin) {
-    // corosync's timeouts give no bound for the time that the cluster manager takes to request the fence.
-    detection.earliest_end = *detection.begin + topology.token;
-    detection.latest_end = *detection.begin + Corosync::detected_latest(topology.nodes, topology.token);
-  }
+/// The stack's bounds are those of the last phase before the recovery.
+void add_stack_bounds(Incident& incident, const nlohmann::json& bounds) {
+  const std::optional<Duration> silent_since = incident.phase(FailoverPhase::detection).begin;
+  if (!silent_since) return;
+  const bool is_fenced_by_peer = !incident.fenced_itself && incident.phase(FailoverPhase::fence).begin;
+  IncidentPhase& phase = incident.phase(is_fenced_by_peer ? FailoverPhase::fence : FailoverPhase::detection);
+  // With several regions, a heartbeat can go on until the node fences itself.
+  const bool may_have_other_region = incident.fenced_itself && bounds.value("volumes", 1) > 1;
+  phase.earliest_end = *silent_since + Duration(bounds.value("from_ns", int64_t{0}));
+  phase.latest_end = (may_have_other_region ? incident.died_at : *silent_since) +
+                     Duration(bounds.value("to_ns", int64_t{0}));
 }
 
 }  // namespace
 
-std::vector<Incident> find_incidents(const std::vector<Event>& events, TimePoint origin,
-                                     const Topology* topology) {
+std::vector<Incident> find_incidents(const std::vector<Event>& events, TimePoint origin) {
   std::vector<Incident> incidents = find_deaths_and_faults(events, origin);
   if (incidents.empty()) return {};
   std::vector<FailoverEvent> steps;
@@ -118,8 +112,10 @@ std::vector<Incident> find_incidents(const std::vector<Event>& events, TimePoint
     }
   drop_events_of_leaving_nodes(steps);
   measure_phases(incidents, steps);
-  if (topology != nullptr)
-    for (Incident& incident : incidents) add_detection_bounds(incident, *topology);
+  const auto bounds =
+      std::ranges::find_if(events, [](const Event& one) { return one.is(event_type::kStackBounds); });
+  if (bounds != events.end())
+    for (Incident& incident : incidents) add_stack_bounds(incident, bounds->fields);
   return incidents;
 }
 

@@ -9,11 +9,7 @@
 
 namespace o2lab {
 
-struct Topology;
-
-/// `events` come from convert_event_times_to_host_clock(). All times count from `origin`. Without a topology,
-/// the detection has no bounds.
-std::vector<Incident> find_incidents(const std::vector<Event>& events, TimePoint origin,
-                                     const Topology* topology = nullptr);
+/// `events` come from convert_event_times_to_host_clock(). All times count from `origin`.
+std::vector<Incident> find_incidents(const std::vector<Event>& events, TimePoint origin);
 
 }  // namespace o2lab

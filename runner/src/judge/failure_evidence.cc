@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <map>
 
-#include "base/log_event_types.h"
 #include "base/strings.h"
 #include "base/valid_text.h"
 #include "judge/blocked_tasks.h"

@@ -4,7 +4,6 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest-spi.h>
 
-#include "base/log_event_types.h"
 #include "base/temporary_dir.h"
 #include "judge/blocked_tasks.h"
 #include "judge/failure_evidence.h"

@@ -3,7 +3,6 @@
 
 #include <map>
 
-#include "base/log_event_types.h"
 #include "base/strings.h"
 #include "console/console_line.h"
 

@@ -7,7 +7,6 @@
 #include <span>
 
 #include "base/count_text.h"
-#include "base/log_event_types.h"
 #include "judge/headline.h"
 #include "judge/node_lines.h"
 #include "report/case_bounds.h"

@@ -3,7 +3,6 @@
 
 #include <gmock/gmock.h>
 
-#include "base/log_event_types.h"
 #include "judge/results_for_test.h"
 
 namespace o2lab::case_log_test {

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <unordered_map>
 
-#include "base/log_event_types.h"
 #include "base/strings.h"
 #include "base/valid_text.h"
 #include "report/text.h"
@@ -90,6 +89,7 @@ constexpr EventDisplayRule kRules[] = {
     {event_type::kNodeDied, "cause=host_power", TimelineSymbol::info, "is off"},
     {event_type::kNodeDied, "", TimelineSymbol::bad, "dies: {cause}"},
     {event_type::kOperationUnblocked, "", TimelineSymbol::hidden, ""},
+    {event_type::kStackBounds, "", TimelineSymbol::hidden, ""},
     {event_type::kExpectedDeath, "", TimelineSymbol::hidden, ""},
     {event_type::kAudit, "findings=[]", TimelineSymbol::hidden, "audit {name}: {looked_at}"},
     {event_type::kAudit, "", TimelineSymbol::bad, "audit {name}: {findings}"},

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "base/log_event_types.h"
 #include "base/strings.h"
 #include "base/timeout_error.h"
 #include "base/user_text.h"

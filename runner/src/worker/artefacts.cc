@@ -10,6 +10,7 @@
 #include "caseapi/servers.h"
 #include "cluster/cluster.h"
 #include "disk/disk_log.h"
+#include "judge/case_incidents.h"
 #include "judge/failure_evidence.h"
 #include "judge/headline.h"
 #include "judge/heartbeat_record.h"
@@ -124,6 +125,7 @@ void complete_case_result(const fs::path& run_dir, const fs::path& case_dir, std
   add_failure_evidence(result, events, case_dir);
   write_file(case_dir / kCaseLogFileName, case_log_text(result, events));
   collect_artefacts(run_dir, case_dir, result.nodes > 0 ? result.nodes : kMaxDebianServers, regions, result);
+  result.incidents = find_incidents(events, result.started);
 }
 
 }  // namespace o2lab

@@ -9,7 +9,6 @@
 #include <thread>
 
 #include "base/installed.h"
-#include "base/log_event_types.h"
 #include "base/signals.h"
 #include "base/user_text.h"
 #include "caseapi/lab.h"
