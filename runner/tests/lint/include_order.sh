@@ -7,7 +7,7 @@ unset CDPATH
 cd "$(dirname "$0")/../../src"
 
 order='base
-vm net disk ssh console kernel bash help model
+vm net disk ssh console kernel bash help model incident
 storage triage
 cluster
 stack workload
