@@ -17,17 +17,16 @@ std::string word_after(std::string_view line, std::string_view marker) {
 }
 
 std::optional<int> number_after(std::string_view line, std::string_view marker) {
-  const std::string_view rest = text_after(line, marker);
-  return parse_number<int>(rest.substr(0, rest.find_first_not_of("0123456789")));
+  return leading_node_number(text_after(line, marker));
 }
 
 std::optional<FailoverEvent> parse_o2dlm_message(std::string_view line) {
   using Kind = FailoverEvent::Kind;
   const std::string domain = word_after(line, " domain ");
-  if (const std::optional<int> peer = number_after(line, "o2dlm has evicted node "))
+  if (const std::optional<int> peer = number_after(line, "dlm has evicted node "))
     return FailoverEvent{Kind::node_down, peer, domain};
   if (contains(line, " joins domain "))
-    return FailoverEvent{Kind::node_up, number_after(line, "o2dlm: Node "), domain};
+    return FailoverEvent{Kind::node_up, number_after(line, "dlm: Node "), domain};
   if (contains(line, "Begin recovery on domain "))
     return FailoverEvent{Kind::lock_recovery_began, number_after(line, " for node "), domain};
   if (contains(line, "End recovery on domain ")) return FailoverEvent{Kind::lock_recovery_ended, {}, domain};
@@ -42,7 +41,8 @@ std::optional<FailoverEvent> parse_lockspace_message(std::string_view line) {
     return FailoverEvent{Kind::member_removed, peer, lockspace};
   if (const std::optional<int> peer = number_after(message, ": add member "))
     return FailoverEvent{Kind::node_up, peer, lockspace};
-  if (contains(message, ": dlm_recover ") && contains(message, " done: "))
+  if ((contains(message, ": dlm_recover ") || contains(message, ": recover ")) &&
+      contains(message, " done: "))
     return FailoverEvent{Kind::lock_recovery_ended, {}, lockspace};
   return std::nullopt;
 }
@@ -66,10 +66,19 @@ std::optional<FailoverEvent> parse_replay_message(std::string_view line) {
 
 }  // namespace
 
+std::optional<int> leading_node_number(std::string_view text) {
+  const std::optional<int64_t> number =
+      parse_number<int64_t>(text.substr(0, text.find_first_not_of("0123456789", 1)));
+  return number ? std::optional(static_cast<int>(*number)) : std::nullopt;
+}
+
 std::optional<FailoverEvent> parse_recovery_message(std::string_view line) {
-  if (contains(line, "o2dlm")) return parse_o2dlm_message(line);
-  if (contains(line, "dlm: ")) return parse_lockspace_message(line);
-  return parse_replay_message(line);
+  if (contains(line, "journal") || contains(line, "Journal"))
+    if (std::optional<FailoverEvent> event = parse_replay_message(line)) return event;
+  if (!contains(line, "dlm")) return std::nullopt;
+  // Older kernels use the name of the module.
+  if (contains(line, "o2dlm") || contains(line, "ocfs2_dlm")) return parse_o2dlm_message(line);
+  return parse_lockspace_message(line);
 }
 
 }  // namespace o2lab
