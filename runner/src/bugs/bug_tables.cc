@@ -85,11 +85,12 @@ std::vector<std::string> read_phrases(const toml::table& table, const char* key,
 
 LogSignature read_log_signature(const toml::table& table, const Bug& bug) {
   const std::string place = place_in(bug, table);
-  reject_other_keys(table, {"report", "blocked", "lines", "ambiguous", "since", "before"}, place);
+  reject_other_keys(table, {"report", "blocked", "lines", "unless", "ambiguous", "since", "before"}, place);
   const KernelCondition own = read_kernel_condition(table, place);
   LogSignature out{read_phrases(table, "report", place),
                    read_phrases(table, "blocked", place),
                    read_phrases(table, "lines", place),
+                   read_phrases(table, "unless", place),
                    optional_flag(table, "ambiguous", place),
                    own.since.empty() ? bug.condition.since : own.since,
                    own.before.empty() ? bug.condition.before : own.before};
@@ -97,6 +98,8 @@ LogSignature read_log_signature(const toml::table& table, const Bug& bug) {
   if (!out.before.empty()) out.before = split_words(out.before).back();
   if (out.report.empty() && out.blocked.empty() && out.lines.empty())
     fail(ErrorKind::input, "{}: [[logged]] has no pattern: set report, blocked or lines", place);
+  if (out.lines.empty() && !out.unless.empty())
+    fail(ErrorKind::input, "{}: unless cancels only matches of lines: set lines, or remove unless", place);
   return out;
 }
 

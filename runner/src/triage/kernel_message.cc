@@ -67,6 +67,8 @@ std::optional<LoggedKernel> release_without_banner(std::string_view message) {
 
 void modernize_kernel_message(std::string& message) {
   erase_code_addresses(message);
+  // Linux 2.6.18 prints the module first: ":ocfs2:ocfs2_x+0x1c/0x70".
+  if (message.starts_with(':') && contains(message, "+0x")) message.erase(0, message.find(':', 1) + 1);
   // Older versions of lockdep put all headlines in brackets.
   if ((message.starts_with("[ INFO: ") || message.starts_with("[ BUG: ")) && message.ends_with(" ]") &&
       !headline_kind(message))
@@ -74,6 +76,60 @@ void modernize_kernel_message(std::string& message) {
   for (const auto& [older, current] : kOlderSpellings)
     if (message[0] == older[0] && message.starts_with(older)) message.replace(0, older.size(), current);
   if (looks_like_frame(message)) message.insert(0, " ");
+}
+
+bool starts_like_kernel_message(std::string_view text, KernelStarts starts) {
+  static constexpr std::string_view kDistinctive[] = {"------------[ cut here",
+                                                      "kernel BUG at ",
+                                                      "BUG: ",
+                                                      "WARNING: CPU: ",
+                                                      "WARNING: possible ",
+                                                      "INFO: task ",
+                                                      "INFO: rcu",
+                                                      "Kernel panic - ",
+                                                      "Call Trace:",
+                                                      "Linux version ",
+                                                      "watchdog: BUG",
+                                                      "rcu: INFO",
+                                                      "Oops: ",
+                                                      "sysrq: ",
+                                                      "OCFS2: ",
+                                                      "ocfs2: ",
+                                                      "o2net: ",
+                                                      "o2dlm: ",
+                                                      "o2cb: ",
+                                                      "o2hb: ",
+                                                      "dlm: ",
+                                                      "gfs2: fsid=",
+                                                      "GFS2: fsid=",
+                                                      "[<0>] "};
+  static constexpr std::string_view kOthers[] = {
+      "RIP: ", "CPU: ", "Workqueue: ", "JBD2: ", "---[ end ", "[ BUG: ", "[ INFO: "};
+  if (text.empty()) return false;
+  const auto is_start = [&](std::string_view start) {
+    return text[0] == start[0] && text.starts_with(start);
+  };
+  if (std::ranges::any_of(kDistinctive, is_start)) return true;
+  // OCFS2's format is "(comm,pid,cpu):function:line text".
+  if (const std::string_view word = text.substr(0, text[0] == '(' ? text.find(' ') : 0);
+      contains(word, ",") && contains(word, "):") && !word.ends_with(':'))
+    return true;
+  return starts == KernelStarts::all && (std::ranges::any_of(kOthers, is_start) || headline_kind(text));
+}
+
+bool mentions_kernel_report(std::string_view message) {
+  constexpr std::string_view kHeadlineParts[] = {
+      "BUG at ",     "BUG: ",           "WARNING: CPU: ", "WARNING: possible ",
+      "INFO: task ", "Kernel panic - ", "OCFS2: ERROR (", "OCFS2: abort (",
+      "Oops: "};
+  for (size_t at = 0; at < message.size(); ++at) {
+    if (message[at] < 'B' || message[at] > 'W' ||
+        (at > 0 && std::isalpha(static_cast<unsigned char>(message[at - 1])) != 0))
+      continue;
+    for (const std::string_view part : kHeadlineParts)
+      if (message[at] == part[0] && message.substr(at).starts_with(part)) return true;
+  }
+  return false;
 }
 
 std::optional<LoggedKernel> kernel_named_in(std::string_view message) {

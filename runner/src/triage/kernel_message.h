@@ -16,6 +16,16 @@ inline bool is_stack_line(std::string_view message) {
   return message.starts_with(' ');
 }
 
+enum class KernelStarts {
+  distinctive,  ///< texts that no message of the kernel has in its middle
+  all,
+};
+/// Recognises the first words of kernel reports, and of the messages of cluster file systems.
+bool starts_like_kernel_message(std::string_view text, KernelStarts starts = KernelStarts::all);
+
+/// Returns true if the headline of a kernel report is anywhere in the message.
+bool mentions_kernel_report(std::string_view message);
+
 struct LoggedKernel {
   std::string release;         ///< as from `uname -r`
   std::string debian_version;  ///< of the package; empty if the log has none

@@ -25,14 +25,13 @@ std::optional<std::string> LogScanner::scan(const std::string& file) {
 }
 
 void LogScanner::feed(const std::string& file, const LogLine& line) {
-  constexpr size_t kMaxHosts = 255;  // the largest o2cb cluster
   // journalctl separates boots with these lines.
   if (line.message.starts_with("-- Boot ") || line.message == "-- Reboot --") end_boots();
   auto node = nodes_.find(line.host.empty() ? file : line.host);
   if (node == nodes_.end()) {
-    const std::string name = line.host.empty()           ? file
-                             : ++host_count_ > kMaxHosts ? "further hosts"
-                                                         : line.host;
+    const std::string name = line.host.empty()              ? file
+                             : ++host_count_ > kMaxLogHosts ? "further hosts"
+                                                            : line.host;
     node = nodes_.try_emplace(name, name, index_).first;
   }
   node->second.feed(file, line);
@@ -47,7 +46,8 @@ std::vector<NodeSummary> LogScanner::summaries() const {
   for (const auto& [name, node] : nodes_) {
     const NodeSummary& one = node.summary();
     if (!one.kernels.empty() || !one.matches.empty() || !one.reports.entries().empty() ||
-        !one.fences.entries().empty() || !one.errors.entries().empty())
+        !one.events.empty() || !one.open_conditions.empty() || !one.unread.entries().empty() ||
+        !one.errors.entries().empty())
       out.push_back(one);
   }
   return out;

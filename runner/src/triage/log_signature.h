@@ -12,6 +12,7 @@ struct LogSignature {
   std::vector<std::string> report = {};   ///< lines of one kernel report
   std::vector<std::string> blocked = {};  ///< frames of one waiting task
   std::vector<std::string> lines = {};    ///< any lines that are close together
+  std::vector<std::string> unless = {};   ///< a line that cancels the matches of `lines` before it
   bool is_ambiguous = false;              ///< other causes log the same
   std::string since = {}, before = {};    ///< Linux versions, as in KernelCondition
 };

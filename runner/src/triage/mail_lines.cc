@@ -51,13 +51,17 @@ bool LineUnwrapper::continues_pending(const LogLine& line) const {
       !line.host.empty() || line.message.empty() || pending_->message.size() >= kMaxLogLineBytes)
     return false;
   const size_t first_word = std::min(line.message.find(' '), line.message.size());
+  // Without a syslog daemon, programs write to the console.
+  if (std::string_view(line.message).substr(0, first_word).ends_with("]:") &&
+      is_from_cluster_daemon(line.message))
+    return false;
   return previous_width_ <= kMaxWrapColumn && previous_width_ + 1 + first_word > kMinWrapColumn &&
          (pending_->message.empty() ||
           (!headline_kind(line.message) && !single_line_report_of(line.message)));
 }
 
 void LineUnwrapper::join_or_deliver(std::string_view text) {
-  LogLine line = parse_log_line(text);
+  LogLine line = parser_.parse(text);
   line.number = number_;
   if (continues_pending(line)) {
     pending_->message += (pending_->message.empty() ? "" : " ") + line.message;

@@ -25,6 +25,7 @@ class LineUnwrapper {
   void deliver_pending();
 
   std::function<void(LogLine&)> on_line_;
+  LogLineParser parser_;
   uint64_t number_ = 0, base64_line_ = 0;
   bool is_quoted_printable_ = false;
   std::string decoded_;  ///< the text before a soft line break

@@ -7,6 +7,7 @@
 #include "base/valid_text.h"
 #include "console/report_frames.h"
 #include "console/report_rules.h"
+#include "triage/error_message.h"
 
 namespace o2lab {
 
@@ -33,24 +34,65 @@ LogEntry with_text(const LogEntry& place, std::string_view text) {
 }  // namespace
 
 void NodeScanner::feed(const std::string& file, const LogLine& line) {
-  if (line.message.starts_with("Linux version ") && !line.time.empty()) end_boot();
+  const bool is_boot = line.message.starts_with("Linux version ") && !line.time.empty();
+  if (is_boot) end_boot();
+  follow_clock(line.time);
   current_.text = line.message;
   current_.file = file;
   current_.line = line.number;
   current_.time = line.time;
-  if (!line.is_from_program) feed_kernel_message(line);
-  matcher_.feed(SignatureIndex::kLines, current_.text, current_);
-  if (const auto fence = fences_.on_message(current_.text))
-    summary_.fences.add(*fence, with_text(current_, *fence));
+  if (is_boot) record({LogTopic::system, "this node has booted"}, current_);
+  const bool is_report = !line.is_from_program && feed_kernel_message(line);
+  const std::string& text = current_.text;
+  matcher_.feed(SignatureIndex::kLines, text, current_);
+  if (is_stack_line(text)) return;
+  if (is_from_cluster_daemon(text) && summary_.peer_numbers.size() < kMaxLogHosts)
+    if (const auto peer = node_name_and_number_in(text)) summary_.peer_numbers.insert(*peer);
+  const std::optional<MessageMeaning> message = messages_.read(text);
+  if (message) {
+    record(*message, current_);
+    if (!summary_.number) summary_.number = own_node_number_in(text);
+  }
+  if (is_report || (message && !text.starts_with('('))) return;
+  if (const std::optional<ClusterErrorMessage> error = cluster_error_in(text))
+    summary_.errors.add(error->key, with_text(current_, error->text));
+  else if (mentions_kernel_report(text) && !text.starts_with("Subject:") && !text.starts_with("---[ end "))
+    summary_.unread.add("", with_text(current_, text));
 }
 
-void NodeScanner::feed_kernel_message(const LogLine& line) {
+/// A quiet console shows no banner, but its uptime starts again. Messages of two CPUs can be slightly out of
+/// order.
+void NodeScanner::follow_clock(const std::string& time) {
+  if (time.empty()) return;
+  if (const std::optional<double> uptime = parse_number<double>(time); uptime && contains(time, ".")) {
+    if (*uptime < uptime_ - 5 && *uptime < 1e9) {
+      end_section();
+    }
+    uptime_ = *uptime;
+  }
+  last_time_ = time;
+}
+
+void NodeScanner::record(const MessageMeaning& message, const LogEntry& place) {
+  const LogEntry entry = with_text(place, message.text);
+  if (message.topic == LogTopic::fence || message.topic == LogTopic::death)
+    summary_.fences.add(entry.text, entry);
+  events_.add(message, entry);
+}
+
+/// Returns true if the line starts a kernel report.
+bool NodeScanner::feed_kernel_message(const LogLine& line) {
   modernize_kernel_message(current_.text);
   if (const std::optional<LoggedKernel> kernel = kernel_named_in(current_.text)) note_kernel(*kernel);
-  follow_stack(line.message.starts_with("[<0>]"));
-  const bool is_report = single_line_report_of(current_.text).has_value();
-  if (!is_report) note_error();
-  feed_parser(line.caller, is_report);
+  // Older kernels show the addresses in /proc/PID/stack. A stack outside a report and without times is from
+  // there.
+  const bool is_from_proc = line.message.starts_with("[<0>]");
+  follow_stack(is_from_proc);
+  tasks_.feed(current_, is_from_proc || (line.message.starts_with("[<") && line.time.empty() && !parser_));
+  const bool is_single_line = single_line_report_of(current_.text).has_value();
+  const bool is_headline = headline_kind(current_.text).has_value();
+  feed_parser(line.caller, is_headline, is_single_line);
+  return is_single_line || is_headline || current_.text.starts_with("INFO: task ");
 }
 
 void NodeScanner::note_kernel(const LoggedKernel& kernel) {
@@ -65,14 +107,6 @@ void NodeScanner::note_kernel(const LoggedKernel& kernel) {
     *known = kernel;
   }
   release_ = kernel.release;
-}
-
-/// The format is "(comm,pid,cpu):function:line ERROR: text".
-void NodeScanner::note_error() {
-  std::string_view text = current_.text;
-  if (!text.starts_with('(') || !contains(text, "):") || !contains(text, " ERROR: ")) return;
-  text = text.substr(text.find("):") + 2, kMaxEntryBytes);
-  summary_.errors.add(std::string(text.substr(0, text.find(':'))), with_text(current_, text));
 }
 
 /// /proc/PID/stack omits the frames of the scheduler.
@@ -92,9 +126,8 @@ void NodeScanner::follow_stack(bool is_from_proc) {
   if (is_in_waiting_stack_) matcher_.feed(SignatureIndex::kBlocked, text, current_);
 }
 
-void NodeScanner::feed_parser(const std::string& caller, bool is_single_line_report) {
+void NodeScanner::feed_parser(const std::string& caller, bool is_headline, bool is_single_line_report) {
   const std::string& text = current_.text;
-  const bool is_headline = headline_kind(text).has_value();
   const bool may_start_report = is_headline || is_single_line_report || may_precede_headline(text);
   lines_since_report_ = may_start_report || is_stack_line(text) ? 0 : lines_since_report_ + 1;
   const bool is_between_reports =
@@ -121,19 +154,27 @@ void NodeScanner::end_parser() {
 void NodeScanner::on_report(const KernelReport& report) {
   const auto& [number, time] = parsed_lines_.at(report.first_line);
   LogEntry entry = with_text({"", current_.file, number, time}, report.title);
-  if (const auto fence = fences_.on_report(report))
-    summary_.fences.add(fence->substr(0, kMaxEntryBytes), with_text(entry, *fence));
   if (!is_fault(report.kind) && report.kind != ReportKind::oom_kill) return;
   if (is_dlm_srcu_false_positive(report.text) || contains(report.text, kDlmMemcpyFalsePositive))
     entry.text += " (a known false positive)";
   summary_.reports.add(report_key(report), entry);
+  if (report.kind != ReportKind::hung_task) record({LogTopic::report, entry.text, report_key(report)}, entry);
   matcher_.begin(SignatureIndex::kReport);
   for (const std::string& line : split_lines(report.text))
     matcher_.feed(SignatureIndex::kReport, parse_console_line(line).body, entry);
 }
 
-void NodeScanner::end_boot() {
+void NodeScanner::end_section() {
   end_parser();
+  tasks_.finish();
+  events_.end_section(last_time_);
+  messages_ = {};
+  last_time_.clear();
+  uptime_ = 0;
+}
+
+void NodeScanner::end_boot() {
+  end_section();
   for (const SignatureMatch& match : matcher_.take_matches()) {
     const auto is_same = [&](const SignatureMatch& one) {
       return one.signature == match.signature && one.release == release_;
@@ -143,7 +184,6 @@ void NodeScanner::end_boot() {
           {match.signature, with_text(match.evidence, trimmed(match.evidence.text)), release_});
   }
   release_.clear();
-  fences_ = {};
   is_in_waiting_stack_ = false;
 }
 

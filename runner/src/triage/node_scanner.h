@@ -2,8 +2,11 @@
 // Passes the messages of one node to the parsers, and collects their results.
 #pragma once
 
-#include "triage/fence_messages.h"
+#include "console/kernel_report.h"
+#include "triage/blocked_tasks.h"
+#include "triage/event_recorder.h"
 #include "triage/log_line.h"
+#include "triage/message_reader.h"
 #include "triage/signature_matcher.h"
 
 namespace o2lab {
@@ -22,11 +25,13 @@ class NodeScanner {
   const NodeSummary& summary() const { return summary_; }
 
  private:
-  void feed_kernel_message(const LogLine& line);
+  bool feed_kernel_message(const LogLine& line);
   void note_kernel(const LoggedKernel& kernel);
-  void note_error();
+  void follow_clock(const std::string& time);
+  void record(const MessageMeaning& message, const LogEntry& place);
+  void end_section();
   void follow_stack(bool is_from_proc);
-  void feed_parser(const std::string& caller, bool is_single_line_report);
+  void feed_parser(const std::string& caller, bool is_headline, bool is_single_line_report);
   void end_parser();
   void on_report(const KernelReport& report);
 
@@ -34,7 +39,11 @@ class NodeScanner {
   LogEntry current_;
   std::string release_;
   SignatureMatcher matcher_;
-  FenceTracker fences_;
+  ClusterMessageReader messages_;
+  LogEventRecorder events_{summary_};
+  BlockedTaskReader tasks_{[this](const LogEntry& task) { record({LogTopic::blocked, task.text}, task); }};
+  std::string last_time_;
+  double uptime_ = 0;
   bool is_in_waiting_stack_ = false;
 
   /// Exists only around reports, because a parser keeps state for every caller that it has seen.

@@ -8,16 +8,9 @@
 #include <vector>
 
 #include "triage/kernel_message.h"
+#include "triage/log_event.h"
 
 namespace o2lab {
-
-struct LogEntry {
-  std::string text;
-  std::string file;  ///< file, line and time are those of the first occurrence
-  uint64_t line = 0;
-  std::string time;
-  uint64_t count = 1;
-};
 
 /// Entries in the order of their first occurrence.
 class LogEntries {
@@ -54,7 +47,13 @@ struct NodeSummary {
   std::string name;  ///< the host name, or the file name if the log names no host
   std::vector<LoggedKernel> kernels;
   LogEntries reports, fences;
-  LogEntries errors;  ///< the first ERROR message of each function of OCFS2
+  LogEntries errors;          ///< the first of each kind of error message
+  LogEntries unread;          ///< lines with the headline of a kernel report that was not understood
+  std::optional<int> number;  ///< in the cluster
+  std::map<LogTopic, std::map<uint64_t, LogEvent>> events;  ///< by topic and serial number
+  std::map<std::string, int> peer_numbers;                  ///< by name
+  uint64_t omitted_events = 0;
+  std::vector<OpenCondition> open_conditions;
   std::vector<SignatureMatch> matches;
 };
 

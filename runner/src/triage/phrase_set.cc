@@ -34,18 +34,22 @@ void for_each_word(std::string_view text, const Visitor& visit) {
   }
 }
 
-bool has_phrases_in_order(std::string_view line, const std::vector<std::string>& phrases) {
+bool has_phrases_in_order(std::string_view line, const std::vector<std::string>& phrases,
+                          std::vector<std::string_view>* gaps = nullptr) {
   const auto splits_word = [&](size_t at) {
     return at > 0 && at < line.size() && is_word_character(line[at - 1]) && is_word_character(line[at]);
   };
   size_t at = 0;
   for (const std::string& phrase : phrases) {
+    const size_t gap = at;
     at = line.find(phrase, at);
     while (at != std::string_view::npos && (splits_word(at) || splits_word(at + phrase.size())))
       at = line.find(phrase, at + 1);
     if (at == std::string_view::npos) return false;
+    if (gaps != nullptr) gaps->push_back(line.substr(gap, at - gap));
     at += phrase.size();
   }
+  if (gaps != nullptr) gaps->push_back(line.substr(at));
   return true;
 }
 
@@ -80,19 +84,33 @@ size_t PhraseSet::add(const std::string& pattern) {
   return size_++;
 }
 
-std::vector<size_t> PhraseSet::find_in(std::string_view line) const {
-  std::vector<size_t> found;
-  std::vector<const Alternative*> tried;
+std::vector<const PhraseSet::Alternative*> PhraseSet::alternatives_in(std::string_view line) const {
+  std::vector<const Alternative*> found, tried;
   for_each_word(line, [&](std::string_view word) {
     for (const Alternative& one : by_longest_word_[bucket_of(word)]) {
       if (one.longest_word != word || std::ranges::count(tried, &one) > 0) continue;
       tried.push_back(&one);
       if (has_phrases_in_order(line, one.phrases) &&
           (one.excluded.empty() || !has_phrases_in_order(line, one.excluded)))
-        found.push_back(one.pattern);
+        found.push_back(&one);
     }
   });
   return found;
+}
+
+std::vector<size_t> PhraseSet::find_in(std::string_view line) const {
+  std::vector<size_t> patterns;
+  for (const Alternative* one : alternatives_in(line)) patterns.push_back(one->pattern);
+  return patterns;
+}
+
+std::optional<PhraseMatch> PhraseSet::first_match(std::string_view line) const {
+  const std::vector<const Alternative*> found = alternatives_in(line);
+  if (found.empty()) return std::nullopt;
+  const Alternative* first = std::ranges::min(found, {}, &Alternative::pattern);
+  PhraseMatch match{first->pattern, {}};
+  has_phrases_in_order(line, first->phrases, &match.gaps);
+  return match;
 }
 
 }  // namespace o2lab

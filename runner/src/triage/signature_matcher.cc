@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "triage/log_time.h"
+
 namespace o2lab {
 
 SignatureIndex::SignatureIndex(const std::vector<LogSignature>& signatures) {
@@ -17,12 +19,17 @@ SignatureIndex::SignatureIndex(const std::vector<LogSignature>& signatures) {
   for (const LogSignature& signature : signatures) {
     add(scopes[kReport], signature.report);
     add(scopes[kBlocked], signature.blocked);
+    for (const std::string& text : signature.unless) {
+      scopes[kLines].set.add(text);
+      scopes[kLines].signature_of_pattern.push_back(scopes[kLines].of_signature.size());
+    }
     add(scopes[kLines], signature.lines);
   }
 }
 
 void SignatureMatcher::feed(SignatureIndex::Scope scope, std::string_view line, const LogEntry& evidence) {
   constexpr uint64_t kMaxLineDistance = 20;
+  constexpr double kMaxSecondsApart = 600;
   // Such a frame is a leftover of an earlier call.
   if (line.starts_with(" ? ")) return;
   const SignatureIndex::Patterns& patterns = index_.scopes[scope];
@@ -31,13 +38,20 @@ void SignatureMatcher::feed(SignatureIndex::Scope scope, std::string_view line, 
   const auto has_matched = [&](size_t pattern) {
     const auto last = progress.last_match.find(pattern);
     return last != progress.last_match.end() &&
-           (scope != SignatureIndex::kLines || progress.position - last->second <= kMaxLineDistance);
+           (scope != SignatureIndex::kLines ||
+            (progress.position - last->second.first <= kMaxLineDistance &&
+             seconds_between_stamps(last->second.second, evidence.time).value_or(0) <= kMaxSecondsApart));
   };
   for (const size_t pattern : patterns.set.find_in(line)) {
-    progress.last_match[pattern] = progress.position;
     const size_t signature = patterns.signature_of_pattern[pattern];
-    if (std::ranges::all_of(patterns.of_signature[signature], has_matched))
-      progress.completed.try_emplace(signature, evidence);
+    const std::vector<size_t>& required = patterns.of_signature[signature];
+    if (std::ranges::count(required, pattern) == 0) {
+      for (const size_t cancelled : required) progress.last_match.erase(cancelled);
+      progress.completed.erase(signature);
+    } else if (!progress.completed.contains(signature)) {
+      progress.last_match[pattern] = {progress.position, evidence.time};
+      if (std::ranges::all_of(required, has_matched)) progress.completed.emplace(signature, evidence);
+    }
   }
 }
 

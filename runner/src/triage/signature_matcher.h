@@ -18,7 +18,7 @@ struct SignatureIndex {
   struct Patterns {
     PhraseSet set;
     std::vector<size_t> signature_of_pattern;
-    std::vector<std::vector<size_t>> of_signature;
+    std::vector<std::vector<size_t>> of_signature;  ///< without the patterns of `unless`
   };
 
   explicit SignatureIndex(const std::vector<LogSignature>& signatures);
@@ -39,8 +39,8 @@ class SignatureMatcher {
  private:
   struct Progress {
     uint64_t position = 0;
-    std::map<size_t, uint64_t> last_match;  ///< position by pattern
-    std::map<size_t, LogEntry> completed;   ///< by signature
+    std::map<size_t, std::pair<uint64_t, std::string>> last_match;  ///< position and time by pattern
+    std::map<size_t, LogEntry> completed;                           ///< by signature
   };
   const SignatureIndex& index_;
   std::array<Progress, SignatureIndex::kScopes> progress_;

@@ -5,14 +5,11 @@
 
 #include "base/installed.h"
 #include "base/valid_text.h"
+#include "commands/triage/timeline_output.h"
 
 namespace o2lab {
 
 namespace {
-
-std::string triage_row(std::string_view label, std::string_view text) {
-  return fmt::format("{:<10}{}\n", label, text);
-}
 
 std::string log_entry_rows(std::string_view label, const LogEntry& entry) {
   std::string place = fmt::format("{}:{}", entry.file, entry.line);
@@ -34,15 +31,17 @@ std::string log_entries_rows(std::string_view label, const LogEntries& list, siz
 }
 
 std::string node_summary_rows(const NodeSummary& node) {
-  constexpr size_t kShownErrors = 3;
-  std::string out = triage_row("node", node.name);
+  constexpr size_t kShownErrors = 5;
+  std::string out;
   for (const LoggedKernel& kernel : node.kernels)
     out += triage_row(
         "kernel",
         kernel.release + (kernel.debian_version.empty() ? "" : " (Debian " + kernel.debian_version + ")"));
-  return out + log_entries_rows("report", node.reports, LogEntries::kMaxEntries) +
-         log_entries_rows("fence", node.fences, LogEntries::kMaxEntries) +
-         log_entries_rows("error", node.errors, kShownErrors);
+  out += log_entries_rows("report", node.reports, LogEntries::kMaxEntries) +
+         log_entries_rows("error", node.errors, kShownErrors) + log_entries_rows("not read", node.unread, 1);
+  if (!node.unread.entries().empty())
+    out += triage_row("", "  if this is a kernel report, remove the text before the kernel's messages");
+  return out.empty() ? out : triage_row("node", node.name) + out + "\n";
 }
 
 std::string diagnosed_bug_rows(const DiagnosedBug& found) {
@@ -56,35 +55,30 @@ std::string diagnosed_bug_rows(const DiagnosedBug& found) {
   return out + triage_row("reproduce", invoked_program_name() + " repro " + found.bug->id);
 }
 
-nlohmann::json log_entry_json(const LogEntry& entry) {
-  return {{"text", entry.text},
-          {"file", entry.file},
-          {"line", entry.line},
-          {"time", entry.time},
-          {"count", entry.count}};
-}
-
 nlohmann::json node_summary_json(const NodeSummary& node) {
   nlohmann::json out{{"name", node.name}, {"kernels", nlohmann::json::array()}};
   for (const LoggedKernel& kernel : node.kernels)
     out["kernels"].push_back({{"release", kernel.release}, {"debian_version", kernel.debian_version}});
-  for (const auto& [key, list] :
-       {std::pair{"reports", &node.reports}, {"fences", &node.fences}, {"errors", &node.errors}}) {
+  for (const auto& [key, list] : {std::pair{"reports", &node.reports},
+                                  {"fences", &node.fences},
+                                  {"errors", &node.errors},
+                                  {"unread", &node.unread}}) {
     out[key] = nlohmann::json::array();
     for (const LogEntry& entry : list->entries()) out[key].push_back(log_entry_json(entry));
     out["omitted"][key] = list->omitted();
   }
+  out["omitted"]["events"] = node.omitted_events;
   return out;
 }
 
 }  // namespace
 
 std::string diagnosis_text(const Diagnosis& diagnosis) {
-  std::string out;
+  std::string out = cluster_events_text(diagnosis.nodes);
   bool has_report = false, has_fence = false;
   for (const NodeSummary& node : diagnosis.nodes) {
-    out += node_summary_rows(node) + "\n";
-    has_report = has_report || !node.reports.entries().empty();
+    out += node_summary_rows(node);
+    has_report = has_report || !node.reports.entries().empty() || !node.unread.entries().empty();
     has_fence = has_fence || !node.fences.entries().empty();
   }
   for (const DiagnosedBug& found : diagnosis.bugs) out += diagnosed_bug_rows(found) + "\n";
@@ -102,7 +96,7 @@ std::string diagnosis_text(const Diagnosis& diagnosis) {
 }
 
 nlohmann::json diagnosis_json(const Diagnosis& diagnosis) {
-  nlohmann::json out;
+  nlohmann::json out = cluster_events_json(diagnosis.nodes);
   for (const char* key : {"nodes", "bugs", "boot"}) out[key] = nlohmann::json::array();
   for (const NodeSummary& node : diagnosis.nodes) out["nodes"].push_back(node_summary_json(node));
   for (const DiagnosedBug& found : diagnosis.bugs)
