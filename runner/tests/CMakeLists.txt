@@ -44,6 +44,7 @@ o2lab_test(agent-cli scripts 300 env O2MEMBER=${CHECKOUT}build/agent/o2member im
 o2lab_test(cli scripts 900 runner/tests/scripts/cli_test.sh)
 o2lab_test(kernels scripts 900 runner/tests/scripts/kernels_test.sh)
 o2lab_test(triage scripts 300 runner/tests/scripts/triage_test.sh)
+o2lab_test(triage-events scripts 300 runner/tests/scripts/triage_events_test.sh)
 o2lab_test(help scripts 300 runner/tests/scripts/help_test.sh)
 o2lab_test(docs scripts 600 runner/tests/scripts/docs_test.sh)
 o2lab_test(selection scripts 300 runner/tests/scripts/selection_test.sh)
@@ -65,6 +66,9 @@ o2lab_test(mutation-tool scripts 300 runner/tests/scripts/mutants_test.sh AFTER 
 # Two ninja processes must not work in one build directory.
 set_tests_properties(compile-runner-tests compile-releases compile-mutation-tool PROPERTIES RESOURCE_LOCK build/runner)
 
+# This test comes first, while results/latest is still the run of `make lab-test`.
+o2lab_test(triage-of-run nodes 300 runner/tests/nodes/triage_run_test.sh)
+set_tests_properties(triage-of-run PROPERTIES COST 100000)
 o2lab_test(cases-on-debian nodes 2400 build/o2lab run --kernel debian --selection lab-test --jobs auto SIGNAL INT)
 # On a new machine, kernel-scripts skips this test, because no kernel source has been downloaded yet.
 o2lab_test(patches-apply nodes 900 kernel-config/test.sh "applies_to_every_version|real_postings")

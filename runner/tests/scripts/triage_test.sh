@@ -5,20 +5,12 @@
 # Usage: runner/tests/scripts/triage_test.sh        after `make runner`
 set -euo pipefail
 
-# shellcheck source=runner/tests/lib/lib.sh
-source "$(dirname "$0")/../lib/lib.sh"
-trap 'rm -rf "$tmp" "$rt"' EXIT
-export O2LAB_ROOT=$repository
+# shellcheck source=runner/tests/lib/triage.sh
+source "$(dirname "$0")/../lib/triage.sh"
 samples=$repository/runner/testdata/triage consoles=$repository/runner/testdata/console
 crash=$samples/copy-within-file-fails.log
 cd "$tmp"
 
-# expect NAME JQ_FILTER WANTED LOG…
-expect() {
-  local got
-  got=$(lab triage --json "${@:4}" | jq -r "[$2] | join(\"; \")") || got="failed: $got"
-  if [[ $got == "$3" ]]; then ok "$1"; else not_ok "$1" "wanted: $3" "got:    $got"; fi
-}
 # refused LOG REGEX
 refused() {
   local code=0
@@ -33,15 +25,14 @@ for sample in "$samples"/*.log; do
   check "the log of $id matches that bug, and no other for certain" test "$found" = "$id"
 done
 expect 'other crashes match no bug for certain' '.bugs[] | select(.doubt == "").id' '' "$consoles"/*/*.log
+mkdir dated
+for sample in "$samples"/*.log; do sed -E 's/^\[[ 0-9.]+\] /2026-03-02T10:11:12Z /' "$sample" >"dated/${sample##*/}"; done
+expect 'after a date without a host, the same bugs match' '.bugs[].id' "$(jq -r '[.bugs[].id] | join("; ")' samples.json)" dated/*
 mapfile -t logging < <(grep -lE '^(console|log) =|^verdict = .*(BUG in|WARNING in|dereference|locking)' "$repository"/cases/bugs/*/bug.toml)
 check 'each bug with a symptom in the kernel log has [[logged]]' test -z "$(grep -LxF '[[logged]]' "${logging[@]}")"
 
-# The remaining checks need only these bugs, which load faster.
-mkdir -p root/cases/bugs root/lab
-ln -s "$repository/kernel-config" root/
-cp -r "$repository"/cases/bugs/{copy-within-file-fails,fiemap-locks-inode-twice,freed-twice-at-umount,deleted-file-keeps-space} \
-  "$repository"/cases/bugs/{master-dies-before-assert,rmdir-of-unread-directory,sctp-leave-takes-long} root/cases/bugs
-O2LAB_ROOT=$tmp/root
+use_only_bugs copy-within-file-fails fiemap-locks-inode-twice freed-twice-at-umount deleted-file-keeps-space \
+  master-dies-before-assert rmdir-of-unread-directory sctp-leave-takes-long
 
 # same NAME NODE: standard input is the crash in another format.
 same() {
@@ -70,7 +61,24 @@ journalctl -o short-full|db1|Wed 2026-12-30 10:00:01 CET db1 kernel: |
 journalctl -o short-monotonic|db1|&db1 kernel: |
 journalctl --no-hostname|stdin|Dec 03 10:00:01 kernel: |
 a list archive that has replaced no-break spaces|stdin|> [? 501.707566]? |
+pdsh|web1|web1: &|
+pdsh with dmesg -T|web1|web1: [Tue Mar  3 10:00:01 2026] |
+grep in dmesg|a.log|a.log:17:&|
+a date without a host|stdin|2026-03-02T10:11:12Z |
+a date before the uptime|stdin|2026/03/02 10:11:12 &|
+netconsole without times|10.0.0.1|Dec  3 10:00:01 10.0.0.1 |
+a console server|gw|Dec  3 10:00:01 gw conserver[7]: &|
+another name of the kernel|db1|Dec  3 10:00:01 db1 vmunix: |
+journalctl -o short-unix|db1|1772445600.000123 db1 kernel: |
+an unknown prefix|stdin|I0302 17 serial.go:88] |
 EOF
+# Without times, the host is known only from the first message of OCFS2 on.
+same 'pdsh with dmesg -t' web1 < <(prefixed 'web1: ' | sed 1d)
+same 'a container log' stdin < <(jq -Rc '{log: (. + "\n"), time: "2026-03-02T10:11:12Z"}' "$crash")
+same 'a JSON array' stdin < <(jq -Rn '{stdout_lines: [inputs]}' "$crash")
+same 'CSV' db1 < <(jq -Rr '["2026-03-02 10:11:12", "db1", .] | @csv' "$crash")
+same 'HTML' stdin < <(jq -Rr '"> " + . | @html + "<br>"' "$crash")
+expect 'a report that is not understood is named' '.nodes[].unread[].line' 2 - <<<$'DEBUG: a\none two OCFS2: ERROR (device sda): b'
 same 'journalctl -o json' db1 < <(prefixed '' | jq -Rc '{MESSAGE: ., _HOSTNAME: "db1", SYSLOG_IDENTIFIER: "kernel"}')
 same 'wrapped and quoted' db1 < <(prefixed 'Dec  3 10:00:01 db1 kernel: &' | fold -sw 72 | sed 's/^/> > /')
 same 'quoted-printable' stdin < <(printf 'Content-Transfer-Encoding: quoted-printable\n\n' && sed -E 's/=/=3D/g; s/ /=20/g; s/_un/=\n&/' "$crash")
@@ -171,6 +179,7 @@ done <<'EOF'
 lines = ["a.*b"];looks like a regular expression
 report = ["a|"];each alternative needs a word
 ambiguous = true;has no pattern
+unless = ["a"];has no pattern
 stack = ["a"];unknown key
 EOF
 
