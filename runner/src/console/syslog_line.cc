@@ -16,7 +16,10 @@ std::optional<SyslogLine> parse_syslog_line(std::string_view trace_line) {
   rest.remove_prefix(kDate.size());
   const size_t colon = rest.find(": ");
   if (colon == std::string_view::npos || rest.find(' ') < colon) return SyslogLine{"syslog", trimmed(rest)};
-  return SyslogLine{std::string(rest.substr(0, rest.find_first_of("[:"))), trimmed(rest.substr(colon + 1))};
+  SyslogLine out{std::string(rest.substr(0, rest.find_first_of("[:"))), trimmed(rest.substr(colon + 1))};
+  // A program whose stderr goes to syslog has already put its name before the text.
+  if (const std::string name = out.program + ": "; out.text.starts_with(name)) out.text.erase(0, name.size());
+  return out;
 }
 
 }  // namespace o2lab
