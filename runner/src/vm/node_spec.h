@@ -32,6 +32,7 @@ struct NodeClock {
   fs::path file;     ///< the shared file with the lab clock's state; if empty, the node uses the host's clock
   fs::path library;  ///< the library that is preloaded into QEMU to make it use the lab clock
   /// For KVM, where guests read the host's TSC: how many times faster than the host's the guest's time runs.
+  /// kSkippingClockRate (vm/node_clock.h) means that the node skips idle time instead.
   int rate = 1;
 };
 
