@@ -31,7 +31,7 @@ struct QuotedEvidence {
 bool is_expired_wait(const CaseResult& result, const Finding& finding) {
   if (finding.kind == FindingKind::audit)
     return std::ranges::any_of(result.audits, [&](const AuditResult& audit) {
-      return audit.name == finding.audit && audit.timed_out;
+      return audit.name == finding.audit && audit.timed_out && audit.findings.size() <= 1;
     });
   return finding.kind == FindingKind::timeout ||
          (finding.kind != FindingKind::kernel_report && result.facts.contains(kHangMetric));

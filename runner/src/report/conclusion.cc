@@ -48,7 +48,11 @@ void store_counted_tests(RunResult& run, const std::vector<CountedTest>& tests) 
 RunResult with_counted_tests(RunResult run) {
   if (!run.statistics.contains(kCountedTestsKey)) return run;
   std::map<std::string, CaseResult> first_trials;
-  for (const CaseResult& one : std::exchange(run.cases, {})) first_trials.emplace(one.full_name(), one);
+  for (const CaseResult& one : std::exchange(run.cases, {})) {
+    CaseResult& first = first_trials.emplace(one.full_name(), one).first->second;
+    if (one.failed() && one.reason() != first.reason())
+      first.messages.push_back({"a repetition failed with " + one.reason()});
+  }
   for (const nlohmann::json& test : run.statistics[kCountedTestsKey]) {
     CaseResult& one = run.cases.emplace_back(case_of_counted_test(test));
     const auto trial = first_trials.extract(one.full_name());

@@ -56,7 +56,11 @@ void write_reports(EndedRun& run, const Strategy::Conclusion& conclusion) {
 /// fatal error or a write error, because verdicts do not count without a complete record.
 int report_run(EndedRun& run, const Strategy::Conclusion& conclusion, const std::string& fatal_error) {
   run.result = with_suite_tests_as_cases(run.result, run.dir);
-  if (conclusion.code) store_conclusion(run.result, {*conclusion.code, conclusion.headline});
+  const auto is_incomplete = [&] {
+    return !conclusion.code_is_final && (!fatal_error.empty() || !run.write_errors.empty());
+  };
+  if (conclusion.code)
+    store_conclusion(run.result, {is_incomplete() ? 3 : *conclusion.code, conclusion.headline});
   write_reports(run, conclusion);
   if (conclusion.print_summary)
     fmt::print(conclusion.out, "{}",
@@ -66,7 +70,7 @@ int report_run(EndedRun& run, const Strategy::Conclusion& conclusion, const std:
   for (const std::string& line : run.write_errors) fmt::print(stderr, "o2lab: {}\n", line);
   if (!fatal_error.empty()) fmt::print(stderr, "o2lab: {}\n", fatal_error);
   if (!conclusion.remark.empty()) fmt::print(stderr, "o2lab: {}\n", conclusion.remark);
-  if (!conclusion.code_is_final && (!fatal_error.empty() || !run.write_errors.empty())) return 3;
+  if (is_incomplete()) return 3;
   return conclusion.code ? *conclusion.code : exit_code_of(run.result);
 }
 

@@ -75,7 +75,13 @@ Cluster& ManualLab::restore(const CaseSpec& spec) {
 void ManualLab::take_evidence() {
   CaseResult recent;
   evidence_.record.copy_to(recent);
+  std::ranges::move(evidence_.record.lost_lines(), std::back_inserter(result_.warnings));
   evidence_.reset();
+  // The consequences of the user's own faults are no findings.
+  evidence_.record.tolerate_reports("sysrq triggered crash");
+  for (const Event& fault : context_.events().since(
+           first_event_position_, [](const Event& event) { return event.is(event_type::kDiskFaultOn); }))
+    evidence_.record.expect_io_errors(fault.node);
   std::ranges::move(recent.kernel_reports, std::back_inserter(result_.kernel_reports));
   std::ranges::copy_if(recent.messages, std::back_inserter(result_.messages),
                        [](const Finding& finding) { return finding.kind == FindingKind::kernel_report; });

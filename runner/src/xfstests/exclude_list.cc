@@ -31,7 +31,8 @@ std::vector<ExcludeEntry> exclude_entries_of(const std::string& line) {
     if (is_group) ++i;
     for (const std::string& part : split_at(words[i], ',')) {
       const std::string text = trimmed(part, "\"';:");
-      if (text.empty()) continue;
+      // A row of stars is a decoration, and would match all tests.
+      if (text.find_first_not_of('*') == std::string::npos) continue;
       const bool starts_remark = !is_group && !contains(text, "/") && !parse_number<int>(text);
       if (!starts_remark || entries.empty()) entries.push_back({text, is_group});
       if (starts_remark) return entries;

@@ -287,7 +287,11 @@ static int run_command_in_temporary_lab(const UpOptions& given, const StopFd& st
                               options.timeout,
                               !options.no_stdin};
     const int code = exec_on_nodes(request, cluster.node(1).gone()).begin()->second;
-    lab.end_and_write_reports(spec, code);
+    try {
+      lab.end_and_write_reports(spec, code);
+    } catch (const Error& error) {
+      fmt::print(stderr, "o2lab: warning: {}\n", error.what());
+    }
     return stop.raised() ? kInterrupted : code;
   } catch (const Error&) {
     if (stop.raised()) return kInterrupted;

@@ -155,7 +155,7 @@ std::string InvestigationTrials::run(const std::string& kernel, int count) {
     };
     return ChildJob{trial_command(kernel, root, results), on_end};
   });
-  if (error) fail(ErrorKind::environment, "cannot run the case again: {}", *error);
+  if (error && out.empty()) fail(ErrorKind::environment, "cannot run the case again: {}", *error);
   return out;
 }
 
