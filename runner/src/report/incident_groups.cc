@@ -25,10 +25,15 @@ std::vector<IncidentGroup> group_incidents(const RunResult& run) {
   std::map<std::string, int> replays;
   for (const CaseResult& result : run.cases)
     for (const Incident& incident : result.incidents) {
-      if (std::ranges::none_of(incident.phases,
-                               [](const IncidentPhase& one) { return one.duration().has_value(); }))
+      if (result.nodes == 1 || std::ranges::none_of(incident.phases, [](const IncidentPhase& one) {
+            return one.duration().has_value();
+          }))
         continue;
       std::string setup = result.cluster ? result.cluster->setup() : run.topology;
+      // On this stack, either the case or `o2member watch` decides that a node is dead.
+      if (result.cluster && result.cluster->stack_name == "o2cb-user" && !incident.fenced_itself &&
+          incident.phase(FailoverPhase::fence).begin)
+        setup += ", fenced by a peer";
       if (!result.flavour.empty() && result.flavour != run.kernel.flavour)
         setup += ", kernel " + result.flavour;
       if (incident.phase(FailoverPhase::journal_replay).end) ++replays[setup];

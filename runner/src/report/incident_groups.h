@@ -24,8 +24,8 @@ struct IncidentGroup {
   std::vector<double> seconds_of(FailoverPhase phase) const;
 };
 
-/// Leaves out incidents without any phase. The set-ups with the most journal replays come first, and within
-/// a set-up the most frequent causes.
+/// Leaves out incidents without any phase, and those of a single node. The set-ups with the most journal
+/// replays come first, and within a set-up the most frequent causes.
 std::vector<IncidentGroup> group_incidents(const RunResult& run);
 
 /// Returns a table with the median of each phase, in aligned lines. It is empty if the run has no incident.
