@@ -37,6 +37,9 @@ bool LogEventRecorder::update_conditions(const MessageMeaning& message, const Lo
     const auto ended = conditions_.extract(message.subject);
     return message.effect == SubjectEffect::ends || (ended && ended.mapped().is_listed);
   }
+  if (message.effect == SubjectEffect::precedes && conditions_.size() < kMaxSubjects)
+    conditions_.try_emplace(message.subject,
+                            Condition{.open = {message.topic, entry, entry.time}, .has_begun = false});
   const bool is_routine = message.effect == SubjectEffect::pends;
   if ((is_routine || message.effect == SubjectEffect::begins) && conditions_.size() < kMaxSubjects) {
     Condition& condition =
@@ -61,7 +64,8 @@ bool LogEventRecorder::fold_into(const Listed& earlier, const LogEntry& entry) {
 
 void LogEventRecorder::append(const MessageMeaning& message, const LogEntry& entry) {
   std::map<uint64_t, LogEvent>& events = summary_.events[message.topic];
-  events.emplace(next_id_++, LogEvent{message.topic, entry, entry.time, section_, message.step});
+  events.emplace(next_id_++, LogEvent{message.topic, entry, entry.time, section_, message.step,
+                                      message.is_end_on_non_master});
   if (events.size() <= kMaxEventsOfTopic) return;
   auto dropped = events.begin();
   // A step before the gap must not be paired with one after it.
@@ -91,6 +95,7 @@ void LogEventRecorder::end_section(const std::string& last_time) {
   std::vector<OpenCondition>& all = summary_.open_conditions;
   const std::ptrdiff_t earlier = std::ssize(all);
   for (auto& [subject, condition] : conditions_) {
+    if (!condition.has_begun) continue;
     condition.open.seconds = seconds_between_stamps(condition.open.since, last_time);
     // In a log with the newest line first, every end precedes its beginning.
     if (condition.open.seconds.value_or(0) >= 0) all.push_back(std::move(condition.open));

@@ -24,6 +24,7 @@ class LogEventRecorder {
   struct Condition {
     OpenCondition open;
     bool is_listed = false;
+    bool has_begun = true;
   };
 
   bool update_conditions(const MessageMeaning& message, const LogEntry& entry);

@@ -42,9 +42,10 @@ inline const char* name_of(LogTopic topic) {
 /// What a message does to its subject, which is a link, a fence or a recovery, for example.
 enum class SubjectEffect {
   none,
-  sets,    ///< gives the subject a new state
-  begins,  ///< begins a condition that should end
-  pends,   ///< like `begins`, but is routine and only listed if the condition does not end
+  sets,      ///< gives the subject a new state
+  begins,    ///< begins a condition that should end
+  pends,     ///< like `begins`, but is routine and only listed if the condition does not end
+  precedes,  ///< is harmless alone, but dates the condition if a message with `begins` follows
   ends,
   clears,  ///< like `ends`, but is routine and only listed after a message with `begins`
 };
@@ -58,6 +59,9 @@ struct MessageMeaning {
   SubjectEffect effect = SubjectEffect::none;
   std::string also_ends = {};              ///< other subjects, separated by "|"; "link " means all links
   std::optional<FailoverEvent> step = {};  ///< without `peer`, `text` may have the name of the peer
+  /// Every node of o2dlm logs the end of a recovery, but only the recovery master waits for that end. The
+  /// others repeat their messages until then.
+  bool is_end_on_non_master = false;
 };
 
 struct LogEvent {
@@ -66,6 +70,7 @@ struct LogEvent {
   std::string last_time = {};  ///< of the last repetition
   uint64_t section = 0;        ///< changes with each file and boot of the node
   std::optional<FailoverEvent> step = {};
+  bool is_end_on_non_master = false;
 };
 
 /// A condition whose end is not in its section of the log.

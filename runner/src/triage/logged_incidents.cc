@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "triage/logged_incidents.h"
 
+#include <algorithm>
 #include <set>
 #include <tuple>
 
@@ -17,15 +18,24 @@ struct LoggedAbsence {
   bool has_rejoined = false;
   std::optional<Duration> fenced_at = {};
   std::set<std::tuple<FailoverEvent::Kind, int, std::string>> announcements = {};
+  /// The volumes whose lock recovery a node has begun again, and those in which the master has ended it.
+  std::set<std::string> repeated = {}, recovered = {};
+  std::set<std::pair<int, std::string>> masters = {};  ///< observer and volume
 
-  /// A node announces a death once for each volume, but may repeat a fence, and may begin the recovery after
-  /// the dead node has returned.
+  bool has_announced(const FailoverEvent& step) const {
+    return announcements.contains({step.kind, step.observer, step.volume});
+  }
+
+  /// A node announces a death once for each volume, but may repeat a fence or a lock recovery, and may begin
+  /// the recovery after the dead node has returned.
   bool is_continued_by(const FailoverEvent& step) const {
     using Kind = FailoverEvent::Kind;
     // Pacemaker and dlm_controld each request a fence, and the second may come just after the result.
     if (step.kind == Kind::fence_requested)
       return !has_rejoined && step.at - fenced_at.value_or(step.at) < 60s;
-    if (announcements.contains({step.kind, step.observer, step.volume})) return false;
+    if (has_announced(step))
+      return step.kind == Kind::lock_recovery_began && !has_rejoined &&
+             !masters.contains({step.observer, step.volume});
     return !has_rejoined || step.kind == Kind::lock_recovery_began || step.kind == Kind::replay_began;
   }
 };
@@ -38,7 +48,8 @@ std::vector<LoggedIncident> incidents_in(const ClusterTimeline& timeline,
   std::vector<FailoverEvent> steps;
   std::vector<Incident> incidents;
   std::vector<LoggedAbsence> absences;
-  std::map<int, size_t> latest;  // index by node number
+  std::map<int, size_t> latest;                              // index by node number
+  std::map<std::pair<int, std::string>, size_t> recovering;  // index by observer and volume
   for (const MergedLogEvent& one : timeline.events) {
     if (!one.event.step) continue;
     if (one.event.entry.time.empty() && timeline.base != ClusterTimeline::TimeBase::none) continue;
@@ -49,6 +60,13 @@ std::vector<LoggedIncident> incidents_in(const ClusterTimeline& timeline,
     if (const auto named = nodes[one.node].peer_numbers.find(step.text);
         !step.peer && named != nodes[one.node].peer_numbers.end())
       step.peer = named->second;
+    if (step.kind == Kind::lock_recovery_ended) {
+      if (const auto ended = recovering.extract({step.observer, step.volume});
+          ended && !one.event.is_end_on_non_master) {
+        absences[ended.mapped()].recovered.insert(step.volume);
+        absences[ended.mapped()].masters.insert(ended.key());
+      }
+    }
     if (!step.peer || step.kind == Kind::replay_ended) continue;
     const int peer = *step.peer;
     const bool is_known = latest.contains(peer);
@@ -60,6 +78,10 @@ std::vector<LoggedIncident> incidents_in(const ClusterTimeline& timeline,
       absences.push_back({one.event.entry});
     }
     LoggedAbsence& absence = absences[latest[peer]];
+    if (step.kind == Kind::lock_recovery_began) {
+      recovering[{step.observer, step.volume}] = latest[peer];
+      if (absence.has_announced(step)) absence.repeated.insert(step.volume);
+    }
     absence.announcements.emplace(step.kind, step.observer, step.volume);
     if (step.kind == Kind::fence_confirmed) absence.fenced_at = step.at;
     if (step.kind == Kind::node_up)
@@ -69,9 +91,12 @@ std::vector<LoggedIncident> incidents_in(const ClusterTimeline& timeline,
   }
   measure_phases(incidents, steps);
   std::vector<LoggedIncident> out;
-  for (size_t i = 0; i < incidents.size(); ++i)
+  for (size_t i = 0; i < incidents.size(); ++i) {
+    if (!std::ranges::includes(absences[i].recovered, absences[i].repeated))
+      incidents[i].phase(FailoverPhase::lock_recovery).end.reset();
     if (absences[i].is_death || incidents[i].phase(FailoverPhase::journal_replay).begin)
       out.push_back({incidents[i], absences[i].evidence});
+  }
   return out;
 }
 

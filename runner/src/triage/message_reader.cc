@@ -111,12 +111,24 @@ std::optional<std::pair<std::string, int>> node_name_and_number_in(std::string_v
 }
 
 void ClusterMessageReader::follow_connection(std::string_view message) {
+  if (contains(message, "o2dlm: Leaving domain")) has_departed_.set();
+  if (contains(message, " leaves domain") || contains(message, " joins domain"))
+    if (const std::optional<int> member = node_number_after(message, "Node "))
+      has_departed_.set(static_cast<uint8_t>(*member), contains(message, " leaves domain"));
   const std::optional<int> peer = node_number_after(message, "(num ");
   if (!peer) return;
   if (contains(message, "has been idle for")) is_connection_idle_.set(static_cast<uint8_t>(*peer));
   if (!contains(message, "o longer") &&
-      (contains(message, "onnected to") || contains(message, "ccepted connection")))
+      (contains(message, "onnected to") || contains(message, "ccepted connection"))) {
     is_connection_idle_.reset(static_cast<uint8_t>(*peer));
+    has_departed_.reset(static_cast<uint8_t>(*peer));
+  }
+}
+
+void ClusterMessageReader::follow_recovery_master(std::string_view message) {
+  constexpr size_t kMaxDomains = 500;
+  if (contains(message, " (he) is the Recovery Master") && domains_with_other_master_.size() < kMaxDomains)
+    domains_with_other_master_.insert(part_of_gap('^', message));
 }
 
 std::optional<MessageMeaning> ClusterMessageReader::describe_step(const FailoverEvent& step) {
@@ -128,6 +140,7 @@ std::optional<MessageMeaning> ClusterMessageReader::describe_step(const Failover
   switch (step.kind) {
     case Kind::node_down:
       has_eviction_ = true;
+      if (step.peer) has_departed_.set(static_cast<uint8_t>(*step.peer));
       return MessageMeaning{
           LogTopic::death,
           fmt::format("node {} was evicted: its {}heartbeat stopped; its own console has the cause", peer,
@@ -144,10 +157,17 @@ std::optional<MessageMeaning> ClusterMessageReader::describe_step(const Failover
           fmt::format("node {} has unmounted or died: lock recovery began in {}", peer, step.volume), locks,
           begins, "member " + peer};
     case Kind::lock_recovery_began:
+      domains_with_other_master_.erase(step.volume);
       return MessageMeaning{LogTopic::recovery,
                             fmt::format("lock recovery for node {} began in {}", peer, step.volume), locks,
                             begins};
     case Kind::lock_recovery_ended:
+      if (domains_with_other_master_.erase(step.volume) > 0)
+        return MessageMeaning{.topic = LogTopic::recovery,
+                              .text = "this node leaves the lock recovery to its leader in " + step.volume,
+                              .subject = locks,
+                              .effect = clears,
+                              .is_end_on_non_master = true};
       return MessageMeaning{LogTopic::recovery, "lock recovery ended in " + step.volume, locks, clears,
                             "fence wait|quorum wait"};
     case Kind::replay_began:
@@ -172,12 +192,16 @@ std::optional<MessageMeaning> ClusterMessageReader::describe_step(const Failover
 
 std::optional<MessageMeaning> ClusterMessageReader::read(std::string_view message) {
   follow_connection(message);
+  follow_recovery_master(message);
   if (std::optional<FailoverEvent> step = parse_recovery_message(message); step && !contains(message, "%")) {
     std::optional<MessageMeaning> out = describe_step(*step);
     if (out) out->step = std::move(step);
     return out;
   }
   std::optional<MessageMeaning> out = message_by_rule(message);
+  if (out && out->effect == SubjectEffect::precedes &&
+      has_departed_[static_cast<uint8_t>(node_number_after(message, "(num ").value_or(0))])
+    out->effect = SubjectEffect::none;
   if (out && out->subject == kOwnFenceSubject &&
       std::exchange(has_fence_reason_, out->effect != SubjectEffect::ends) && !has_fence_reason_)
     return std::nullopt;

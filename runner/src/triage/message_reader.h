@@ -3,6 +3,7 @@
 #pragma once
 
 #include <bitset>
+#include <set>
 
 #include "triage/log_event.h"
 
@@ -15,8 +16,11 @@ class ClusterMessageReader {
 
  private:
   std::optional<MessageMeaning> describe_step(const FailoverEvent& step);
+  void follow_recovery_master(std::string_view message);
   void follow_connection(std::string_view message);
 
+  std::bitset<256> has_departed_;  ///< after an unmount or an eviction, a closed connection is no outage
+  std::set<std::string> domains_with_other_master_;
   bool has_fence_reason_ = false, has_eviction_ = false;
   std::bitset<256> is_connection_idle_;  ///< by node number
 };

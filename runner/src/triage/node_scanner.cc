@@ -27,6 +27,22 @@ std::string report_key(const KernelReport& report) {
   return key;
 }
 
+/// Older kernels print no RIP for a hard lockup. Their stack has the NMI handler up to <<EOE>>, and then the
+/// code that was stuck.
+std::string title_without_nmi_handler(const KernelReport& report) {
+  const size_t marker = report.text.find("<EOE>");
+  if (report.kind != ReportKind::hard_lockup || marker == std::string::npos ||
+      report.text.find("RIP: 0010:") < marker)
+    return report.title;
+  std::vector<std::string> bodies = {"Watchdog detected hard LOCKUP", "Call Trace:"};
+  for (const std::string& line : split_lines(report.text.substr(marker))) {
+    const std::string_view body = parse_console_line(line).body;
+    // The first frame of each stack shares its line with markers such as <IRQ>.
+    if (!contains(body, "_spin_lock")) bodies.emplace_back(body.substr(body.rfind('>') + 1));
+  }
+  return kernel_report_title(report.kind, bodies, 0);
+}
+
 LogEntry with_text(const LogEntry& place, std::string_view text) {
   return {to_truncated_line(text, kMaxEntryBytes), place.file, place.line, place.time};
 }
@@ -151,7 +167,12 @@ void NodeScanner::end_parser() {
   parsed_bytes_ = 0;
 }
 
-void NodeScanner::on_report(const KernelReport& report) {
+void NodeScanner::on_report(KernelReport report) {
+  // Older kernels report a hard lockup as the message of a WARN.
+  if (report.title == "WARNING in watchdog_overflow_callback" &&
+      headline_kind(current_.text) == ReportKind::hard_lockup)
+    return;
+  report.title = title_without_nmi_handler(report);
   const auto& [number, time] = parsed_lines_.at(report.first_line);
   LogEntry entry = with_text({"", current_.file, number, time}, report.title);
   if (!is_fault(report.kind) && report.kind != ReportKind::oom_kill) return;

@@ -33,7 +33,7 @@ class NodeScanner {
   void follow_stack(bool is_from_proc);
   void feed_parser(const std::string& caller, bool is_headline, bool is_single_line_report);
   void end_parser();
-  void on_report(const KernelReport& report);
+  void on_report(KernelReport report);
 
   NodeSummary summary_;
   LogEntry current_;

@@ -65,6 +65,13 @@ expect 'a recovery without an end' "($failovers), ($open)" '2; lock_recovery ope
   <(log "10:00:00 $begin" "10:00:01 ${end}2" '13:00:00 cron[7]: x')
 expect 'two deaths of one node' "($failovers), ($open)" '2; lock_recovery 3000; 2; lock_recovery 1000' \
   <(log "10:00:00 $evicted" "10:00:01 $begin" "10:00:03 $end" '10:00:30 kernel: o2dlm: Node 2 joins domain D' "10:01:00 "{"$evicted","$begin"} "10:01:01 $end")
+leader='kernel: o2dlm: Node 5 (he) is the Recovery Master for the dead node 2 in domain D'
+log "10:00:00 $evicted" 10:00:{01,06,11}" "{"$begin","$leader","$end"} >rounds
+log '10:00:01 '{"$begin","${leader/(he)/(me)}"} "10:00:14 $end" | sed 's/ a / b /' >master
+expect 'repeated rounds of a non-master are no end' "$failovers" '2; lock_recovery open' rounds
+expect 'nor are they with a master that hangs' "$failovers" '2; lock_recovery open' rounds <(head -2 master)
+expect 'the master ends the repeated rounds' "$failovers" '2; lock_recovery 14000' rounds master
+check 'a death without a recovery has a row' grep -q '^failover  of node 2,' <(log "10:00:00 $evicted" | lab triage -)
 expect 'an unmount is no death' "($failovers), ($open)" '' \
   <(log '10:00:00 kernel: dlm: v: '{'dlm_recover 3','remove member 2','dlm_recover 3 generation 3 done: 1 ms'})
 expect 'a join that hangs' "$open" 'lockspace v waits for dlm_controld; 0' <(log '10:00:00 kernel: dlm: v: joining the lockspace group...')
@@ -77,6 +84,15 @@ expect 'Pacemaker names the node in syslog' "$failovers" '2; fence 4000' <(log '
 expect 'a message in two files is listed once' "[$events] | length" 5 fence <(cat fence)
 log 10:0{0,1,2,9}':00 kernel: o2net: No connection established with node 2 after 30.0 seconds' >outage
 expect 'close repetitions are folded' "$events.count, .unfinished[].since" '3; 1; Mar  2 10:00:00' outage
+closed='kernel: o2net: No longer connected to node b (num 2) at 192.0.2.2:7777'
+expect 'an outage dates from the closed connection' '.unfinished[].since' 'Mar  2 09:00:00' <(log 09:{00,30}":00 $closed" && cat outage)
+expect 'a closed connection alone is no outage' "$open" '' <(log "09:00:00 $closed")
+expect 'nor is one that came back' '.unfinished[].since' 'Mar  2 10:00:00' <(log '09:00:00 '{"$closed","${closed/No longer c/C}"} && cat outage)
+for departure in "$evicted" 'kernel: o2dlm: '{'Node 2 leaves',Leaving}' domain D'; do
+  expect "nor is one after $departure" '.unfinished[].since' 'Mar  2 10:00:00' <(log '09:00:00 '{"$departure","$closed"} && cat outage)
+done
+expect 'GATHER states are counted' "$events | .text, .count" 'corosync tries to form a membership (GATHER); 3' \
+  <(log '10:00:00 corosync[7]: [TOTEM ] entering GATHER state from '{'0(consensus timeout)',11,12}.)
 expect 'a death ends an outage' "$open" '' <(cat outage && log "10:10:00 $evicted")
 expect 'a node that unmounts ends the wait for its death' "$open" '' \
   <(log '10:00:00 kernel: o2dlm: '{'Waiting on the death of node 2 in domain D','Leaving domain D'})
@@ -94,6 +110,15 @@ for header in 'task:ls     state:D stack:0 pid:9' 'ls       D ffff8800 0  9  8 0
   expect "blocked: ${header%$'\n'*}" "$events | .text, .count" "$waits; 1" \
     <(stack "$header" schedule '? gfs2_glock_wait' __ocfs2_cluster_lock.isra.0 '[<ffff>] :ocfs2:ocfs2_getattr' vfs_statx)
 done
+while IFS='|' read -r frame wanted; do
+  expect "an old hard lockup at $frame" "$events.text, .nodes[].reports[].text" "hard lockup in $wanted; hard lockup in $wanted" \
+    <(log '10:00:00 kernel: '{'WARNING: at kernel/watchdog.c:1 watchdog_overflow_callback+0x1/0x2()','Watchdog detected hard LOCKUP on cpu 3','Call Trace:'} \
+      '10:00:00 kernel:  '{'<NMI>  [<ffff>] warn_slowpath_common','[<ffff>] do_nmi',"<<EOE>>  $frame",'[<ffff>] dlm_outer'}+0x1/0x2)
+done <<'EOF'
+[<ffff>] dlm_inner|dlm_inner
+[<ffff>] ? dlm_inner|dlm_outer
+<IRQ>  [<ffff>] _raw_spin_lock_irq|dlm_outer
+EOF
 expect 'an idle thread is not blocked' "$events.text" '' <(stack 'task:dlm_thread state:S stack:0' schedule dlm_thread kthread)
 expect 'a stack from /proc' "$events"' | select(.topic == "blocked").text' \
   'a task waits for the master of a lock in dlm_wait_for_lock_mastery, during ocfs2_lookup' "$samples/candidate-dies-before-assert.log"

@@ -69,7 +69,6 @@ std::string timeline_rows(const ClusterTimeline& timeline, const std::vector<Nod
   return out;
 }
 
-/// Returns an empty string if the log has no phase of the failover.
 std::string failover_row(const LoggedIncident& logged, bool has_times) {
   std::string phases;
   for (const FailoverPhase which : kLoggedPhases) {
@@ -81,7 +80,7 @@ std::string failover_row(const LoggedIncident& logged, bool has_times) {
     else
       phases += which == FailoverPhase::fence ? " not confirmed" : " without a logged end";
   }
-  if (phases.empty()) return {};
+  if (phases.empty()) phases = "no fence or recovery could be measured";
   return triage_row("failover", fmt::format("of node {}{}: {}", static_cast<uint32_t>(logged.incident.node),
                                             has_times ? ", noticed at " + logged.evidence.time : "", phases));
 }
