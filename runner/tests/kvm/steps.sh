@@ -80,12 +80,12 @@ comparison_approves() {
 
 night_compares() { prints 0 ' 0 failed, 0 skipped' env -u O2LAB_ROOT /lab/runner/tests/scripts/night_accelerators_test.sh; }
 
-# The stop would last for minutes of lab time, and fence a node, if the clocks went on.
+# The stop would last for minutes of lab time, and fence a node, if the clocks went on. A breakpoint would crash the node,
+# because the emulated AMD-V does not intercept INT3 as an exception.
 gdb_stops_the_clock() {
   trap 'o2lab down' EXIT
   o2lab up --nodes 2 --accel kvm --clock skip --results runs
-  prints 0 'Breakpoint 1(\.[0-9])?, .*o2hb_' o2lab gdb node1 -- -nx -batch -ex 'break o2hb_do_disk_heartbeat' -ex continue -ex 'shell sleep 3' \
-    -ex stepi -ex delete
+  prints 0 'detached' o2lab gdb node1 -- -nx -batch -ex stepi -ex 'shell sleep 3' -ex stepi -ex detach
   o2lab exec all -n -- 'sleep 30 && mktemp -p /mnt && ! dmesg | grep -E "has been idle|No longer connected|Refined TSC"'
 }
 
