@@ -135,7 +135,7 @@ std::string run_incidents_html(const RunResult& run, const EarlierResults& earli
   if (groups.empty()) return "";
   const std::vector<CaseKey> keys = case_keys_of(run);
   std::string out =
-      R"(<h2 id="failovers">Failover times</h2><div class="scroll"><table class="phases"><thead><tr><th>Cause</th>)";
+      R"(<h2 id="failovers">Failover times</h2><table class="phases"><thead><tr><th>Cause</th>)";
   for (const FailoverPhase phase : kFailoverPhases)
     out += fmt::format(
         R"(<th class="num"><svg width="9" height="9"><rect class="{}" width="9" height="9"/></svg> {}</th>)",
@@ -163,7 +163,7 @@ std::string run_incidents_html(const RunResult& run, const EarlierResults& earli
                        y, bars);
   }
   return out +
-         R"(</tbody></table></div><p class="soft small">The figures are medians, with their ranges. The first operation and the detection of a disk timeout count from the fault, and the other phases from the end of the previous one. The bars are single deaths, from the shortest to the longest, and link to their cases. A frame shows when the timeouts let a phase end.</p>)"
+         R"(</tbody></table><p class="soft small">The figures are medians, with their ranges. The first operation and the detection of a disk timeout count from the fault, and the other phases from the end of the previous one. The bars are single deaths, from the shortest to the longest, and link to their cases. A frame shows when the timeouts let a phase end.</p>)"
          "\n";
 }
 
@@ -172,7 +172,7 @@ std::string case_incidents_html(const CaseResult& result, const TimeOrigin& orig
   if (result.incidents.empty()) return "";
   const auto time = [&](Duration at) { return origin.text(result.started + at, 2); };
   std::string out = fmt::format(
-      R"(<details{}><summary>Phases of {}</summary><div class="scroll"><table class="events">)",
+      R"(<details{}><summary>Phases of {}</summary><table class="incidents">)",
       result.incidents.size() <= 2 ? " open" : "", format_count_with_noun(result.incidents.size(), "death"));
   for (size_t i = 0; i < std::min(result.incidents.size(), kMaxIncidents); ++i) {
     const Incident& incident = result.incidents[i];
@@ -192,7 +192,7 @@ std::string case_incidents_html(const CaseResult& result, const TimeOrigin& orig
                                title_of(which), escape_html(phase.absence_reason));
     }
   }
-  out += "</table></div>";
+  out += "</table>";
   if (result.incidents.size() > kMaxIncidents) out += "<p>timing.json has the further deaths.</p>";
   return out + "</details>\n";
 }

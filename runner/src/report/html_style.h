@@ -33,19 +33,20 @@ button { font: inherit; font-size: 13px; padding: 2px 12px; color: var(--text); 
 .scroll { overflow-x: auto; }
 table { width: 100%; border-collapse: collapse; } th { text-align: left; font-weight: 600; font-size: 13px; color: var(--soft); }
 th, td { padding: 6px 12px 6px 0; border-bottom: 1px solid var(--line); vertical-align: top; } th.num { text-align: right; }
-table.cases td:nth-child(2), .intervals td:first-child, :is(.audits, .events) td:last-child, .parts td { overflow-wrap: anywhere; }
+table.cases td:nth-child(2), .intervals td:first-child, :is(.audits, .events, .incidents) td:last-child, .parts td { overflow-wrap: anywhere; }
 table.cases td:nth-child(2) { width: 100%; } table.cases td.num { font-size: 13px; }
 table.cases tr.suite td { padding-top: 18px; border-bottom-color: var(--soft); } .remark { font-size: 13px; font-weight: 600; }
 .intervals { width: auto; } .intervals td { vertical-align: middle; }
 .phases td { padding-block: 3px; line-height: 1.3; white-space: nowrap; vertical-align: middle; } .phases td div { font-size: 12px; color: var(--soft); }
-.phases :is(td.plot, th:last-child) { width: 45%; min-width: 260px; padding-inline: 16px 0; } .phases th svg { display: inline; }
+.phases :is(th.num, td div) { white-space: normal; }
+.phases :is(td.plot, th:last-child) { width: 38%; min-width: 200px; padding-inline: 16px 0; } .phases th svg { display: inline; }
 .phases .setup td { padding-top: 12px; font-size: 13px; white-space: normal; }
 .phases .fence { fill: var(--fault); } .phases .detection { fill: var(--info); } .phases .lock_recovery { fill: #b455c9; }
 .phases .journal_replay { fill: var(--good); } .phases .first_operation { fill: var(--text); }
 .phases .limits { fill: var(--code); stroke: var(--soft); } .phases .missed { fill: var(--bad-soft); stroke: var(--bad); }
 .chart { overflow-x: auto; } .chart table { width: auto; } .chart td { padding: 0 8px 0 0; border: 0; font-size: 12px; line-height: 20px; white-space: nowrap; }
 .chart .lanes svg { fill: none; stroke: currentColor; stroke-width: 1.3; background: linear-gradient(90deg, transparent 19px, var(--line) 0 21px, transparent 0) 0 0 / 40px; }
-.audits td:first-child { width: 1%; } .events td { font-size: 13px; padding: 2px 14px 2px 0; } .events td:not(:last-child) { width: 1%; white-space: nowrap; }
+.audits td:first-child { width: 1%; } :is(.events, .incidents) td { font-size: 13px; padding: 2px 14px 2px 0; } :is(.events, .incidents) td:not(:last-child) { width: 1%; white-space: nowrap; }
 .badge { display: inline-block; min-width: 44px; padding: 0 8px; border-radius: 10px; font-size: 12px; font-weight: 600; line-height: 20px; text-align: center; white-space: nowrap; }
 .badge.pass { color: var(--good); background: var(--good-soft); } .badge.skip { color: var(--skip); background: var(--skip-soft); }
 .badge.fail, .badge.error { color: var(--bad); background: var(--bad-soft); }
