@@ -171,9 +171,9 @@ std::string case_incidents_html(const CaseResult& result, const TimeOrigin& orig
   constexpr size_t kMaxIncidents = 20;
   if (result.incidents.empty()) return "";
   const auto time = [&](Duration at) { return origin.text(result.started + at, 2); };
-  std::string out = fmt::format(
-      R"(<details{}><summary>Phases of {}</summary><table class="incidents">)",
-      result.incidents.size() <= 2 ? " open" : "", format_count_with_noun(result.incidents.size(), "death"));
+  std::string out = fmt::format(R"(<details{}><summary>Phases of {}</summary><table class="incidents">)",
+                                result.incidents.size() <= 2 ? " open" : "",
+                                format_count_with_noun(result.incidents.size(), "death"));
   for (size_t i = 0; i < std::min(result.incidents.size(), kMaxIncidents); ++i) {
     const Incident& incident = result.incidents[i];
     out += fmt::format(

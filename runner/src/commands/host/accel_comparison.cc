@@ -7,6 +7,7 @@
 
 #include "base/pattern.h"
 #include "judge/bug_effects.h"
+#include "judge/failure_signature.h"
 
 namespace o2lab {
 
@@ -14,9 +15,9 @@ namespace {
 
 /// A retry may have run in real time, so its verdict says nothing about the clock.
 bool was_retried_for_the_host(const CaseResult& result) {
-  return result.attempts > 1 && std::ranges::none_of(result.known_bugs, [](const auto& bug) {
-           return bug.second == bug_effect::kRetried;
-         });
+  return result.attempts > 1 + std::ranges::count_if(result.known_bugs, [](const auto& bug) {
+                             return bug.second == bug_effect::kRetried;
+                           });
 }
 
 std::string compared_verdict_text(const CaseResult& result) {
@@ -28,7 +29,8 @@ std::string compared_verdict_text(const CaseResult& result) {
 /// A known bug need not show in every run.
 bool verdicts_agree(const CaseResult& tcg, const CaseResult& kvm) {
   return tcg.has_verdict() == kvm.has_verdict() && tcg.failed() == kvm.failed() &&
-         (kvm.failed() || !was_retried_for_the_host(kvm));
+         (kvm.failed() ? matches_failure_signature(signature_of(kvm), signature_of(tcg))
+                       : !was_retried_for_the_host(kvm));
 }
 
 /// A fault meets the heartbeat and the keepalive at any phase of their periods of 2 s. A wide window shows
@@ -68,6 +70,8 @@ class AccelTable {
            "TCG   KVM       TCG     KVM     TCG     KVM     TCG     KVM\n" +
            rows_ + row("", "", tcg_, kvm_, "total");
   }
+
+  bool has_differences() const { return !differences_.empty(); }
 
   AccelComparison conclude() const {
     using Outcome = AccelComparison::Outcome;
@@ -135,10 +139,12 @@ AccelComparison compare_accelerator_runs(const RunResult& tcg, const RunResult& 
     const auto other = std::ranges::find(kvm.cases, name, &CaseResult::full_name);
     if (other == kvm.cases.end())
       gap = name + " did not run under KVM";
+    else if (one->verdict == Verdict::error)
+      gap = name + " has no verdict under TCG";
     else
       table.add_case(*one, *other);
-    if (one->verdict == Verdict::error) gap = name + " has no verdict under TCG";
   }
+  if (table.has_differences()) gap.clear();
   for (const RunResult* run : {&tcg, &kvm})
     if (!run->unfinished.empty()) gap = "a run is unfinished: " + run->unfinished;
   if (!gap.empty()) return {AccelComparison::Outcome::inconclusive, gap, table.text()};

@@ -54,6 +54,13 @@ TEST_F(AccelComparisonTest, PassAfterARetryDoesNotCount) {
   EXPECT_EQ(compare().reason, "Fencing.Split: pass under TCG, retry under KVM");
 }
 
+TEST_F(AccelComparisonTest, ErrorUnderTcgHidesNoDifferenceOfAnotherCase) {
+  kvm_.cases[0].verdict = Verdict::fail;
+  tcg_.cases.emplace_back().verdict = Verdict::error;
+  kvm_.cases.emplace_back();
+  EXPECT_EQ(compare().outcome, Outcome::kvm_is_worse);
+}
+
 TEST_F(AccelComparisonTest, RunsWithoutPassesProveNothing) {
   for (const Verdict verdict : {Verdict::error, Verdict::skip, Verdict::fail}) {
     tcg_.cases[0].verdict = kvm_.cases[0].verdict = verdict;
