@@ -91,7 +91,8 @@ bool is_evidence(const Finding& message) {
 
 std::optional<std::string> headline_from_evidence(const CaseResult& result, const Finding& finding) {
   // Only the first finding has evidence, but all findings of one audit have the same time.
-  if (result.messages.empty() || result.messages.front().text != finding.text) return std::nullopt;
+  const auto first = std::ranges::find(result.messages, finding.at, &Finding::at);
+  if (first == result.messages.end() || first->text != finding.text) return std::nullopt;
   for (const Finding& message : result.messages)
     if (is_evidence(message) && message.at == finding.at && !message.seen.empty()) return message.seen;
   return std::nullopt;

@@ -39,7 +39,7 @@ table.cases tr.suite td { padding-top: 18px; border-bottom-color: var(--soft); }
 .intervals { width: auto; } .intervals td { vertical-align: middle; }
 .phases td { padding-block: 3px; line-height: 1.3; white-space: nowrap; vertical-align: middle; } .phases td div { font-size: 12px; color: var(--soft); }
 .phases :is(th.num, td div) { white-space: normal; }
-.phases :is(td.plot, th:last-child) { width: 38%; min-width: 200px; padding-inline: 16px 0; } .phases th svg { display: inline; }
+.phases :is(td.plot, th:last-child) { width: 33%; min-width: 200px; padding-inline: 16px 0; } .phases th svg { display: inline; }
 .phases .setup td { padding-top: 12px; font-size: 13px; white-space: normal; }
 .phases .fence { fill: var(--fault); } .phases .detection { fill: var(--info); } .phases .lock_recovery { fill: #b455c9; }
 .phases .journal_replay { fill: var(--good); } .phases .first_operation { fill: var(--text); }

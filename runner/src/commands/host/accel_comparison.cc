@@ -7,7 +7,7 @@
 
 #include "base/pattern.h"
 #include "judge/bug_effects.h"
-#include "judge/failure_signature.h"
+#include "stats/stored_case.h"
 
 namespace o2lab {
 
@@ -26,11 +26,17 @@ std::string compared_verdict_text(const CaseResult& result) {
                                                                              : name_of(result.verdict);
 }
 
+bool has_no_further_finding(const CaseResult& kvm, const CaseResult& tcg) {
+  const std::vector<StoredFinding> under_tcg = findings_to_store(tcg);
+  return std::ranges::all_of(findings_to_store(kvm), [&](const StoredFinding& one) {
+    return std::ranges::count(under_tcg, one.id, &StoredFinding::id) > 0;
+  });
+}
+
 /// A known bug need not show in every run.
 bool verdicts_agree(const CaseResult& tcg, const CaseResult& kvm) {
   return tcg.has_verdict() == kvm.has_verdict() && tcg.failed() == kvm.failed() &&
-         (kvm.failed() ? matches_failure_signature(signature_of(kvm), signature_of(tcg))
-                       : !was_retried_for_the_host(kvm));
+         (kvm.failed() ? has_no_further_finding(kvm, tcg) : !was_retried_for_the_host(kvm));
 }
 
 /// A fault meets the heartbeat and the keepalive at any phase of their periods of 2 s. A wide window shows
