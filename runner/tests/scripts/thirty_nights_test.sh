@@ -46,6 +46,10 @@ commit 'always time out' A.One=timeout
 night 'the flaky case always fails' 1 1 'commit ("always time out") breaks A.One; 1 new failure'
 night '' 0 1 'nothing new; 1 still failing'
 check 'a continuing failure keeps its culprit' grep -q 'still failing: .*caused by commit .*always time out' "$tmp/mail"
+for rule in new:0 continuing:1; do
+  NOTIFY='' "${launcher[@]}" report --fail-on "${rule%:*}" --export "$tmp/export-${rule%:*}" >/dev/null || true
+  check "--fail-on ${rule%:*}: junit.xml agrees with the exit code" grep -q "<testsuites .* failures=\"${rule#*:}\"" "$tmp/export-${rule%:*}/junit.xml"
+done
 ONLY=gfs2 night 'the failing case does not run' 0 1 'nothing new; 1 still failing; 3 of the items of main did not run'
 commit 'damage the volume' A.One=damage
 night 'second defect in the same case' 1 1 'commit ("damage the volume") breaks A.One; 1 new failure'

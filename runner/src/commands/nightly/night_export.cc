@@ -4,6 +4,7 @@
 
 #include "commands/nightly/merged_files.h"
 #include "commands/nightly/night_summary_text.h"
+#include "report/conclusion.h"
 #include "report/write.h"
 
 namespace o2lab {
@@ -37,6 +38,8 @@ void export_night(const Night& night, const NightSummary& summary, const fs::pat
   } else {
     merged = merge_runs(parts, expected);
   }
+  // The exit code of a fixed plan already follows from its cases.
+  if (!night.has_plan()) store_conclusion(merged.run, {summary.exit_code, night_headline(summary)});
   write_run_reports(merged.run, write_merged_cases(merged, dir), dir);
   NightSummary without_links = summary;
   without_links.kept_nights.clear();
