@@ -185,6 +185,7 @@ class Node {
   void fail_if_kernel_failed() const;
   void handle_console_line(const StampedLine& line);
   void handle_console_closed(TimePoint at);
+  void set_line_probes();
   void handle_trace_line(const StampedLine& line);
   /// Stores `line` and returns true if it is init's reply to run_init_command().
   bool take_init_reply(const TraceLine& line);
