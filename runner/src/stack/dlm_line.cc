@@ -3,9 +3,7 @@
 
 #include <fmt/format.h>
 
-#include <cstdlib>
-
-#include "base/strings.h"
+#include "incident/recovery_message.h"
 
 namespace o2lab {
 
@@ -22,14 +20,14 @@ std::optional<DlmLine> parse_dlm_line(const Event& event) {
   const auto line = [&](DlmLine::Kind says, int member = 0) {
     return DlmLine{says, text.substr(name, colon - name), member};
   };
-  // Text may follow the node number, as in "remove member 2 comm_seq 2 3".
-  for (const auto& [prefix, says] : {std::pair{std::string_view("add member "), DlmLine::Kind::added},
-                                     std::pair{std::string_view("remove member "), DlmLine::Kind::removed}})
-    if (message.starts_with(prefix)) return line(says, std::atoi(message.c_str() + prefix.size()));
   if (message.starts_with("joining the lockspace group")) return line(DlmLine::Kind::joining);
   if (message.starts_with("leaving the lockspace group")) return line(DlmLine::Kind::leaving);
-  if (message.starts_with("dlm_recover ") && contains(message, " done: "))
-    return line(DlmLine::Kind::recovered);
+  using Step = FailoverEvent::Kind;
+  if (const std::optional<FailoverEvent> step = parse_recovery_message(text)) {
+    if (step->kind == Step::node_up) return line(DlmLine::Kind::added, step->peer.value_or(0));
+    if (step->kind == Step::member_removed) return line(DlmLine::Kind::removed, step->peer.value_or(0));
+    if (step->kind == Step::lock_recovery_ended) return line(DlmLine::Kind::recovered);
+  }
   return std::nullopt;
 }
 
