@@ -54,11 +54,8 @@ void compare_accelerators_if_untested(Night& night, const Configuration& row) {
   command.log = log;
   // A bisection beside the comparison would distort its times. The cases keep two thirds of the night.
   const TaskLock lock = night.children.lock(NightResource::investigations);
-  std::optional<HostClock::time_point>& deadline = night.children.deadline;
-  const std::optional<HostClock::time_point> end = deadline;
-  if (end) deadline = HostClock::now() + (*end - HostClock::now()) / 3;
+  const ShortenedDeadline deadline(night.children, 3);
   night.children.run(command);
-  deadline = end;
   fmt::print("== {}\n", last_line(read_file_or_empty(log)));
 }
 

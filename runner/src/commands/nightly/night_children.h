@@ -84,4 +84,19 @@ class NightChildren {
   std::shared_ptr<SharedClaims> claims_;
 };
 
+/// Divides the time that is left to a task by `divisor` while the object exists.
+class ShortenedDeadline {
+ public:
+  ShortenedDeadline(NightChildren& children, int divisor) : children_(children), end_(children.deadline) {
+    if (end_) children.deadline = HostClock::now() + (*end_ - HostClock::now()) / divisor;
+  }
+  ~ShortenedDeadline() { children_.deadline = end_; }
+  ShortenedDeadline(const ShortenedDeadline&) = delete;
+  ShortenedDeadline& operator=(const ShortenedDeadline&) = delete;
+
+ private:
+  NightChildren& children_;
+  std::optional<HostClock::time_point> end_;
+};
+
 }  // namespace o2lab

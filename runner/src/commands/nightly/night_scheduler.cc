@@ -148,15 +148,12 @@ class ConfigurationTasks {
 
 void search_in_part_of_time_left(Night& night, int divisor, const std::string& configuration = "") {
   const TaskLock lock = night.children.lock(NightResource::investigations);
-  std::optional<HostClock::time_point>& deadline = night.children.deadline;
-  const std::optional<HostClock::time_point> end = deadline;
-  if (end) deadline = HostClock::now() + (*end - HostClock::now()) / divisor;
+  const ShortenedDeadline deadline(night.children, divisor);
   try {
     Investigations(night).run(configuration);
   } catch (const Error& error) {
     fmt::print(stderr, "o2lab: warning: {}\n", error.what());
   }
-  deadline = end;
 }
 
 }  // namespace
