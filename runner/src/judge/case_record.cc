@@ -135,6 +135,11 @@ void CaseRecord::expect_io_errors(int node) {
   nodes_with_failing_disk_.insert(node);
 }
 
+std::set<int> CaseRecord::nodes_with_failing_disk() const {
+  const std::lock_guard lock(mutex_);
+  return nodes_with_failing_disk_;
+}
+
 bool CaseRecord::report(int node, const KernelReport& report) {
   // These known false positives of fs/dlm are not recorded. Recording one would make a kernel taint from an
   // unseen report look explained, and the result would show it in place of a later report.

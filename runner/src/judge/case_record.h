@@ -56,6 +56,7 @@ class CaseRecord {
   /// Declares that a disk of this node returns errors from now on. A journal abort caused by these errors
   /// does not fail the case.
   void expect_io_errors(int node);
+  std::set<int> nodes_with_failing_disk() const;
   /// Records a kernel report. Returns true if it fails the case, which it does unless it was expected.
   bool report(int node, const KernelReport& report);
 

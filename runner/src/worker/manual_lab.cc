@@ -35,6 +35,7 @@ void ManualLab::power_off() {
 
 void ManualLab::accept_requests(const CaseSpec& spec) {
   spec_ = spec;
+  take_evidence();
   lab_ = std::make_unique<Lab>(spec_, live_cluster_.cluster(), live_cluster_.o2cb(), context_.hub(),
                                context_.events(), evidence_.oracle, evidence_.record);
   // Clear the recorded node deaths and kernel reports before each request, so that an earlier death does not
@@ -76,12 +77,11 @@ void ManualLab::take_evidence() {
   CaseResult recent;
   evidence_.record.copy_to(recent);
   std::ranges::move(evidence_.record.lost_lines(), std::back_inserter(result_.warnings));
+  const std::set<int> nodes_with_failing_disk = evidence_.record.nodes_with_failing_disk();
   evidence_.reset();
   // The consequences of the user's own faults are no findings.
   evidence_.record.tolerate_reports("sysrq triggered crash");
-  for (const Event& fault : context_.events().since(
-           first_event_position_, [](const Event& event) { return event.is(event_type::kDiskFaultOn); }))
-    evidence_.record.expect_io_errors(fault.node);
+  for (const int node : nodes_with_failing_disk) evidence_.record.expect_io_errors(node);
   std::ranges::move(recent.kernel_reports, std::back_inserter(result_.kernel_reports));
   std::ranges::copy_if(recent.messages, std::back_inserter(result_.messages),
                        [](const Finding& finding) { return finding.kind == FindingKind::kernel_report; });
