@@ -38,6 +38,8 @@ class KvmApprovalFile {
   /// A missing or damaged file means State::untested.
   KvmApproval read() const;
   void write(bool approved, const std::string& reason) const;
+  /// Makes the host untested.
+  void remove() const { fs::remove(file_); }
 
  private:
   fs::path file_;

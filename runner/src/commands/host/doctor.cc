@@ -151,9 +151,11 @@ bool add_clock_checks(const DoctorOptions& options, const StopFd& stop, std::vec
     out.push_back({CheckLevel::bad, "clock under KVM", error.what()});
     return false;
   }
-  // A refusal of an untested host would also cancel the comparison of its first night.
-  if (!failure.empty() && (options.compare || state == KvmApproval::State::approved))
+  // A busy host may fail a check. A refusal would cancel the comparison of its next night.
+  if (!failure.empty() && options.compare)
     KvmApprovalFile::of_this_host().write(false, failure);
+  else if (!failure.empty() && state == KvmApproval::State::approved)
+    KvmApprovalFile::of_this_host().remove();
   return failure.empty();
 }
 
