@@ -115,6 +115,7 @@ bool watcher_allows_write(uint64_t offset, std::span<const std::byte> content) {
   if (::send(watcher.get(), &write, sizeof write, MSG_NOSIGNAL) < 0 ||
       TEMP_FAILURE_RETRY(::recv(watcher.get(), &is_allowed, 1, 0)) != 1)
     watcher.reset();
+  record_end_of_injected_delay();
   return is_allowed != 0;
 }
 

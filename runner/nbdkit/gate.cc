@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/lab_clock.h"
 #include "base/timed_wait.h"
 
 namespace o2lab {
@@ -24,6 +25,7 @@ RequestGate::RequestPermit RequestGate::admit_request(int path, bool write, uint
     else
       wait_until(rules_changed_, lock, decision.until);
     --hold_stats_.held;
+    record_end_of_injected_delay();
     if (generation != wake_count_ && unevaluated_requests_ > 0 && --unevaluated_requests_ == 0)
       request_progress_.notify_all();
   }

@@ -5,6 +5,7 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "base/clock.h"
 #include "base/fd.h"
@@ -35,6 +36,10 @@ std::string text_of(const ClockSpeed& pace);
 /// calls end at real time.
 ClockSpeed slower_speed(const ClockSpeed& pace);
 
+struct LagPeriod {
+  TimePoint from, to;
+};
+
 /// Makes Clock run at a different speed than the host's clock, in this process and in every process that maps
 /// the file. At most one LabClock may exist at a time. A new one continues from the current value of Clock.
 /// After its destruction, Clock runs in real time.
@@ -48,9 +53,8 @@ class LabClock {
 
   const fs::path& file() const { return file_; }
   ClockSpeed clock_speed() const { return clock_speed_; }
-  /// Total delay of node timers so far because the clock ran faster than the nodes could follow. If it is
-  /// large, nodes may miss deadlines that they meet in real time.
-  Duration total_lag() const;
+  /// Returns the latest periods in which a node has waited for the host. They are unordered, and may overlap.
+  std::vector<LagPeriod> lag_periods() const;
 
  private:
   fs::path file_;
@@ -65,6 +69,9 @@ void attach_to_lab_clock(const fs::path& file);
 /// Marks a node as idle and removes its deadline. Call it after the node's QEMU has exited or was stopped,
 /// because such a QEMU cannot do that itself.
 void mark_node_stopped(int node);
+
+/// Call this before a fault releases a stopped node or a held disk request, so that the wait is no lag.
+void record_end_of_injected_delay();
 
 /// Returns whether a QEMU of the node has attached to the clock since the last call.
 bool take_clock_attachment(int node);

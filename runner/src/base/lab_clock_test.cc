@@ -115,14 +115,23 @@ TEST_F(ClockPage, PendingWorkPreventsAFastForward) {
 TEST_F(ClockPage, SlowsDownWhenNodesAreStarvedOfCpu) {
   o2lab_clock_mark_busy(&page_, host_ns, 1);
   EXPECT_NEAR(after(1), 1, kNear);
-  o2lab_clock_record_cpu_use(&page_, kSecond, kSecond / 20, kSecond);
-  EXPECT_EQ(page_.total_lag, kSecond / 10 * 9);
+  o2lab_clock_record_cpu_use(&page_, kSecond, kSecond / 20, kSecond, 5 * kSecond);
+  EXPECT_EQ(page_.lags[0].end, 5 * kSecond);
+  EXPECT_EQ(page_.lags[0].length, kSecond / 10 * 9);
   o2lab_clock_update_map(&page_, host_ns, 1);
   EXPECT_NEAR(after(1), 1.1, kNear);
-  o2lab_clock_record_cpu_use(&page_, kSecond, kSecond / 2, kSecond / 10);
+  o2lab_clock_record_cpu_use(&page_, kSecond, kSecond / 2, kSecond / 10, 6 * kSecond);
   o2lab_clock_update_map(&page_, host_ns, 1);
   EXPECT_NEAR(after(1), 2.1, kNear);
-  EXPECT_EQ(page_.total_lag, kSecond / 10 * 9);
+  EXPECT_EQ(page_.lag_count, 1U);
+}
+
+TEST_F(ClockPage, DelayOfAFaultIsNoLag) {
+  page_.injected_delay_end = 9 * kSecond;
+  o2lab_clock_record_lag(&page_, 10 * kSecond, 5 * kSecond);
+  EXPECT_EQ(page_.lag_count, 0U);
+  o2lab_clock_record_lag(&page_, 15 * kSecond, 5 * kSecond);
+  EXPECT_EQ(page_.lag_count, 1U);
 }
 
 TEST_F(ClockPage, NodeKilledWhilePublishingDoesNotCorruptTheClock) {

@@ -6,6 +6,7 @@
 #include "base/pass_time.h"
 #include "cluster/volume_disks.h"
 #include "disk/disk_log.h"
+#include "judge/clock_lag.h"
 #include "judge/fence_interval.h"
 #include "stack/o2cb_script.h"
 #include "storage/volume_devices.h"
@@ -62,7 +63,7 @@ ExpectedFence ExpectedFence::or_by(Cause cause) && {
 
 Death ExpectedFence::wait() {
   const auto before = lab_->oracle().expectation(expectation_index_);
-  const Duration limit = before.since + before.window.within + 15s - Clock::now();
+  const Duration limit = before.since + before.window.within + FenceOracle::kWaitAfterWindow - Clock::now();
   try {
     lab_->wait_until(fmt::format("the end of {} by {}", interval_name_, name_of(before.cause)), limit, [&] {
       const auto expectation = lab_->oracle().expectation(expectation_index_);
@@ -337,6 +338,7 @@ void Lab::interval(const std::string& name, Duration measured, Window window) {
   finding.at = Clock::now();
   finding.expected = fmt::format("{} to {}", human(window.not_before), human(window.within));
   finding.seen = human(measured);
+  finding.explaining_lag = lag_to_miss_bounds(measured, window.not_before, window.within);
   finding.text = fmt::format("{}: {} is outside {}", name, finding.seen, finding.expected);
   record_.fail(FailureClass::expectation, std::move(finding));
 }

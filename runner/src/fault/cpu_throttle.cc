@@ -12,6 +12,7 @@
 #include <cstring>
 
 #include "base/error.h"
+#include "base/lab_clock.h"
 
 namespace o2lab {
 
@@ -60,6 +61,7 @@ bool CpuThrottle::sleep_for(Duration duration) const {
 }
 
 void CpuThrottle::signal(int number) const {
+  record_end_of_injected_delay();
   ::syscall(SYS_pidfd_send_signal, pidfd_.get(), number, nullptr, 0);
 }
 

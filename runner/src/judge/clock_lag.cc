@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
 #include <string_view>
 
 #include "base/pattern.h"
@@ -11,13 +12,6 @@
 namespace o2lab {
 
 namespace {
-
-/// The nodes may lag behind the accelerated lab clock by this much without affecting a verdict, because the
-/// time limits of cases include a margin for busy hosts.
-constexpr Duration kMaxHarmlessClockLag = 300ms;
-
-/// A time limit has a margin of at least a tenth, so a shorter lag cannot make a wait expire.
-constexpr double kMaxHangPerLag = 10;
 
 /// Returns true if the panic was caused by a timeout or was requested.
 bool is_timeout_panic(const std::string& title) {
@@ -51,18 +45,61 @@ bool cannot_be_caused_by_slow_node(const CaseResult& result, const CaseKernelRep
           (report.kind == "ocfs2_error" || (report.kind == "panic" && !is_timeout_panic(report.title))));
 }
 
-/// Returns the length of the hang that has failed the case first; zero for any other failure.
-double seconds_of_hang(const CaseResult& result) {
-  if (const auto metric = result.facts.find(kHangMetric); metric != result.facts.end()) return metric->second;
-  if (result.messages.empty()) return 0;
-  const Finding& first = result.messages.front();
-  for (const AuditResult& audit : result.audits)
-    if (audit.timed_out && audit.name == first.audit) return to_seconds(audit.took);
-  static const Pattern length("(?:for more than |stuck for )([0-9]+) ?s");
+bool is_lockup(const CaseKernelReport& report) {
+  return report.kind.ends_with("_lockup") || report.kind == "hung_task" || report.kind == "rcu_stall";
+}
+
+/// A stall of the host ends. A lockup that is reported again, or after which a wait expires, has not ended.
+bool has_lasting_lockup(const CaseResult& result) {
+  std::set<int> nodes;
   for (const CaseKernelReport& report : result.kernel_reports)
-    if (const auto match = length.find_first(report.text.substr(0, 300)); match && report.title == first.seen)
-      return parse_number<double>(match->groups.at(1)).value_or(0);
-  return 0;
+    if (is_lockup(report) && report_caused_case_failure(result, report) && !nodes.insert(report.node).second)
+      return true;
+  return !nodes.empty() && (std::ranges::count(result.messages, FindingKind::timeout, &Finding::kind) > 0 ||
+                            std::ranges::any_of(result.audits, &AuditResult::timed_out));
+}
+
+/// A node that spins on a starved CPU lags too, so the host must have taken nearly all of the time.
+ExplainingLag lag_to_lock_up(const CaseKernelReport& report) {
+  constexpr int kDefaultSeconds = 20;
+  static const Pattern length("(?:for more than |stuck for )([0-9]+) ?s");
+  const auto match = length.find_first(report.text.substr(0, 300));
+  const Duration time = 1s * parse_number<int>(match ? match->groups.at(1) : "").value_or(kDefaultSeconds);
+  return {time * 9 / 10, time};
+}
+
+/// Returns nothing if no timing can cause the finding.
+std::optional<ExplainingLag> lag_to_cause(const CaseResult& result, const Finding& finding) {
+  if (finding.explaining_lag) return finding.explaining_lag;
+  if (finding.kind == FindingKind::kernel_report)
+    for (const CaseKernelReport& report : result.kernel_reports)
+      if (report.title == finding.seen && is_lockup(report)) return lag_to_lock_up(report);
+  if (finding.kind == FindingKind::kernel_report || finding.kind == FindingKind::death ||
+      finding.kind == FindingKind::audit)
+    return lag_to_lose_member(result);
+  if (const auto metric = result.facts.find(kHangMetric); metric != result.facts.end())
+    return lag_to_exhaust(std::chrono::round<Duration>(metric->second * 1s));
+  return std::nullopt;
+}
+
+/// Returns the lag that explains the finding as text, or an empty string.
+std::string proof_against_host(const CaseResult& result, const Finding& finding, const HostLag& lag) {
+  std::optional<ExplainingLag> needed = lag_to_cause(result, finding);
+  TimePoint at = finding.at.value_or(result.ended);
+  for (const AuditResult& audit : result.audits)
+    if (audit.timed_out && audit.name == finding.audit) {
+      needed = lag_to_exhaust(audit.took);
+      at += audit.took;  // the finding has the time at which the audit began
+    }
+  if (!needed) return "";
+  const Duration seen = lag.between(at - needed->window, at);
+  if (seen == 0s || seen < needed->length) return "";
+  return fmt::format("the host delayed its nodes for {} of the last {}", human(seen), human(needed->window));
+}
+
+/// Other findings may be consequences of the first one.
+bool needs_own_proof(const Finding& finding) {
+  return finding.kind == FindingKind::interval || finding.kind == FindingKind::kernel_report;
 }
 
 }  // namespace
@@ -74,31 +111,53 @@ bool has_definite_kernel_bug_report(const CaseResult& result) {
                      });
 }
 
-Duration total_clock_lag(const LabClock* clock, Accel accel, Duration cpu) {
-  if (clock == nullptr) return Duration::zero();
-  // With KVM and a constant rate, the lab clock also runs faster while the guest
-  // computes, and that extra time counts as lag.
-  return clock->total_lag() +
-         (accel == Accel::kvm ? cpu * (clock->clock_speed().busy_factor - 1) : Duration::zero());
+Duration HostLag::between(TimePoint from, TimePoint to) const {
+  std::vector<LagPeriod> sorted = periods;
+  std::ranges::sort(sorted, {}, &LagPeriod::from);
+  Duration sum = at_unknown_times;
+  TimePoint counted = from;
+  for (const LagPeriod& period : sorted)
+    if (const TimePoint begin = std::max(period.from, counted), end = std::min(period.to, to); begin < end) {
+      sum += end - begin;
+      counted = end;
+    }
+  return std::min(sum, to - from);
 }
 
-std::string clock_lag_reason(const CaseResult& result, ClockSpeed pace, Duration lag) {
+HostLag host_lag_of(const LabClock* clock, Accel accel, Duration cpu) {
+  if (clock == nullptr) return {};
+  // With KVM and a constant rate, the lab clock also runs faster while the guest computes.
+  return {clock->lag_periods(), accel == Accel::kvm ? cpu * (clock->clock_speed().busy_factor - 1) : 0s};
+}
+
+ExplainingLag lag_to_miss_bounds(Duration measured, Duration lower, Duration upper) {
+  // An event seems early if the host has delayed the last heartbeat or message before the fault.
+  return {std::max(measured - upper, lower - measured), std::max(measured, upper)};
+}
+
+ExplainingLag lag_to_exhaust(Duration timeout) {
+  return {timeout / 2, timeout};
+}
+
+ExplainingLag lag_to_lose_member(const CaseResult& result) {
+  Duration timeout = 3s;  // corosync's token timeout
+  if (const auto& cluster = result.cluster; cluster && cluster->other_stack.empty())
+    timeout =
+        std::min<Duration>(cluster->idle_timeout, cluster->heartbeat_period * (cluster->dead_threshold - 1));
+  // A fence for the quorum comes up to two more timeouts after the silence.
+  return {timeout, 3 * timeout};
+}
+
+std::string clock_lag_reason(const CaseResult& result, ClockSpeed pace, const HostLag& lag) {
   const bool failed = result.verdict == Verdict::fail || result.verdict == Verdict::error;
-  if (!failed || pace.is_real_time() || lag < kMaxHarmlessClockLag ||
-      seconds_of_hang(result) > kMaxHangPerLag * to_seconds(lag) ||
-      std::any_of(result.messages.begin(), result.messages.end(),
-                  [](const Finding& finding) { return finding.of_data; }) ||
-      std::any_of(
-          result.kernel_reports.begin(), result.kernel_reports.end(),
-          [&](const CaseKernelReport& report) { return cannot_be_caused_by_slow_node(result, report); }))
-    return {};
-  // Unless a time limit has expired, a check of a script is as final as in real time. A retry would sit
-  // through the kernel's timeouts, and could hide a rare bug.
-  if (!pace.is_constant() && !result.facts.contains(kHangMetric) && !result.messages.empty() &&
-      result.messages.front().kind == FindingKind::check && result.messages.front().file.ends_with(".sh"))
-    return {};
-  return fmt::format("with --clock {}, its nodes were {} late in total: {}", text_of(pace), human(lag),
-                     result.reason());
+  if (!failed || pace.is_real_time() || result.messages.empty() || has_lasting_lockup(result)) return {};
+  for (const CaseKernelReport& report : result.kernel_reports)
+    if (cannot_be_caused_by_slow_node(result, report)) return {};
+  for (const Finding& finding : result.messages)
+    if (finding.of_data || (needs_own_proof(finding) && proof_against_host(result, finding, lag).empty()))
+      return {};
+  const std::string proof = proof_against_host(result, result.messages.front(), lag);
+  return proof.empty() ? "" : fmt::format("with --clock {}, {}: {}", text_of(pace), proof, result.reason());
 }
 
 }  // namespace o2lab

@@ -14,16 +14,31 @@ namespace o2lab {
 /// The metric with the length of the wait whose timeout has failed the case.
 inline constexpr const char* kHangMetric = "hang_seconds";
 
-/// Returns the reason why a failure is inconclusive until the case is repeated on a slower clock: the nodes
-/// lagged behind the lab clock by `lag`, which may have caused the failure. Returns an empty string if the
-/// verdict is valid.
-std::string clock_lag_reason(const CaseResult& result, ClockSpeed pace, Duration lag);
+/// When the nodes of an attempt have waited for the host.
+struct HostLag {
+  std::vector<LagPeriod> periods = {};
+  Duration at_unknown_times{};
+
+  /// Returns for how long at least one node has waited between these times.
+  Duration between(TimePoint from, TimePoint to) const;
+};
+
+/// `cpu` is the CPU time that the nodes have used in the attempt. `clock` is null in real time.
+HostLag host_lag_of(const LabClock* clock, Accel accel, Duration cpu);
+
+/// For a measured time outside its bounds.
+ExplainingLag lag_to_miss_bounds(Duration measured, Duration lower, Duration upper);
+/// For a timeout that has expired. Nothing shows how late the awaited event would have come, so the host
+/// must have taken half of the time.
+ExplainingLag lag_to_exhaust(Duration timeout);
+/// For an unexpected death or eviction: the shortest silence after which the cluster gives up on a node.
+ExplainingLag lag_to_lose_member(const CaseResult& result);
+
+/// Returns the proof that the host has caused a failure, which is then repeated on a slower clock. Returns an
+/// empty string if the verdict is final.
+std::string clock_lag_reason(const CaseResult& result, ClockSpeed pace, const HostLag& lag);
 
 /// Returns true if the case was failed by a kernel report that neither slow nodes nor a lost disk can cause.
 bool has_definite_kernel_bug_report(const CaseResult& result);
-
-/// Returns the total time by which the nodes have lagged behind the lab clock so far. `cpu` is the CPU time
-/// that they used. `clock` is null when the lab runs in real time.
-Duration total_clock_lag(const LabClock* clock, Accel accel, Duration cpu);
 
 }  // namespace o2lab

@@ -10,61 +10,123 @@
 #include "base/timeout_error.h"
 #include "base/wait.h"
 #include "judge/case_record.h"
+#include "judge/fence_oracle.h"
 
 namespace o2lab {
 namespace clock_doubt_test {
 
-CaseResult late_fence() {
+constexpr TimePoint kFailedAt{1000s};
+
+/// Lag that ends `before` the failure.
+HostLag lag_of(Duration length, Duration before = 0s) {
+  return {{{kFailedAt - before - length, kFailedAt - before}}};
+}
+
+HostLag endless_lag() {
+  return {{{TimePoint(-24h), TimePoint::max()}}};
+}
+
+CaseResult failed_with(std::vector<Finding> findings) {
   CaseResult result;
   result.verdict = Verdict::fail;
   result.failure = FailureClass::kernel;
-  result.messages = {{"node3: 21 s to its reset, allowed are 18 s", "", 0}};
+  result.messages = std::move(findings);
+  result.ended = kFailedAt;
   return result;
 }
 
-TEST(ClockLagOfScripts, FailedCheckIsRetriedOnlyIfTheClockMayBeTheCause) {
-  CaseResult result;
-  result.verdict = Verdict::fail;
-  result.messages = {{"cmp failed", "steps.sh", 3, FindingKind::check}};
-  EXPECT_EQ(clock_lag_reason(result, parse_clock_speed("auto"), 1s), "");
-  EXPECT_NE(clock_lag_reason(result, parse_clock_speed("8"), 1s), "");
-  result.add_metric(kHangMetric, 3);
-  EXPECT_NE(clock_lag_reason(result, parse_clock_speed("auto"), 1s), "");
+bool is_retried(const CaseResult& result, const HostLag& lag) {
+  return !clock_lag_reason(result, parse_clock_speed("auto"), lag).empty();
 }
 
-TEST(ClockDoubt, FailureOfLaggingNodesIsInconclusive) {
-  EXPECT_THAT(clock_lag_reason(late_fence(), {8, 8}, 12s),
-              testing::AllOf(testing::HasSubstr("--clock 8"), testing::HasSubstr("12.00 s"),
-                             testing::HasSubstr("21 s to its reset")));
-  EXPECT_EQ(clock_lag_reason(late_fence(), {8, 8}, 10ms), "");
-  EXPECT_EQ(clock_lag_reason(late_fence(), {}, 12s), "");
+/// The fence is due after 14 to 18 s.
+CaseResult fence_after(std::optional<Duration> time) {
+  FenceOracle oracle;
+  Window window;
+  window.not_before = 14s;
+  window.within = 18s;
+  oracle.expect(3, Cause::quorum, window, kFailedAt - time.value_or(18s));
+  Death death;
+  death.node = 3;
+  death.cause = Cause::quorum;
+  death.at = kFailedAt;
+  if (time) oracle.death(death);
+  return failed_with(oracle.verdict());
+}
+
+CaseResult late_fence() {
+  return fence_after(21s);
+}
+
+TEST(ClockDoubt, LagMustExplainTheWholeDifferenceWithinTheInterval) {
+  EXPECT_EQ(
+      clock_lag_reason(late_fence(), {8, 8}, lag_of(3s)),
+      "with --clock 8, the host delayed its nodes for 3.00 s of the last 21.00 s: KERNEL: node 3 died by quorum after 21.00 s, later than its bound of 18.00 s");
+  EXPECT_FALSE(is_retried(late_fence(), lag_of(2900ms)));
+  EXPECT_FALSE(is_retried(late_fence(), lag_of(60s, 19s)));
+  EXPECT_FALSE(is_retried(late_fence(), lag_of(60s, -60s)));
+  EXPECT_TRUE(is_retried(fence_after(13s), lag_of(1s, 13s)));
+  EXPECT_EQ(clock_lag_reason(late_fence(), {}, endless_lag()), "");
+}
+
+TEST(ClockDoubt, SimultaneousLagOfTwoNodesCountsOnce) {
+  const HostLag lag{{{kFailedAt - 2s, kFailedAt}, {kFailedAt - 3s, kFailedAt - 1s}}};
+  EXPECT_EQ(lag.between(kFailedAt - 9s, kFailedAt), 3s);
+}
+
+TEST(ClockDoubt, ShortLagDoesNotExplainAMissingFence) {
+  EXPECT_FALSE(is_retried(fence_after({}), lag_of(800ms)));
+  EXPECT_TRUE(is_retried(fence_after({}), lag_of(15s)));
+}
+
+TEST(ClockDoubt, FailedCheckIsFinal) {
+  for (const char* file : {"steps.sh", "mount.cc"})
+    EXPECT_EQ(
+        clock_lag_reason(failed_with({{"bad option", file, 3, FindingKind::check}}), {8, 8}, endless_lag()),
+        "");
+}
+
+TEST(ClockDoubt, LockupThatRepeatsOrNeverEndsIsFinal) {
+  CaseResult once = failed_with({{.text = "lockup", .kind = FindingKind::kernel_report, .seen = "lockup"}});
+  once.kernel_reports = {{2, kFailedAt, "soft_lockup", "lockup", "BUG: soft lockup - CPU#0 stuck for 22s!"}};
+  EXPECT_FALSE(is_retried(once, lag_of(2410ms)));
+  EXPECT_FALSE(is_retried(once, lag_of(19s)));
+  EXPECT_TRUE(is_retried(once, lag_of(22s)));
+  CaseResult repeated = once, endless = once, second = once;
+  repeated.kernel_reports.push_back(once.kernel_reports[0]);
+  EXPECT_FALSE(is_retried(repeated, endless_lag()));
+  endless.messages.push_back({.text = "waited for the mount", .kind = FindingKind::timeout});
+  EXPECT_FALSE(is_retried(endless, endless_lag()));
+  second.messages.insert(second.messages.begin(), late_fence().messages[0]);
+  EXPECT_FALSE(is_retried(second, lag_of(3s)));
 }
 
 TEST(ClockDoubt, CpuTimeOfKvmNodesCountsAsLagOnAFastClock) {
   const TemporaryDir dir(fs::temp_directory_path());
   with_own_clock([&] {
     const LabClock clock(dir.path() / "clock", {4, 4}, 0);
-    EXPECT_EQ(total_clock_lag(&clock, Accel::kvm, 2s), 6s);
-    EXPECT_EQ(total_clock_lag(&clock, Accel::tcg, 2s), 0s);
-    EXPECT_EQ(total_clock_lag(nullptr, Accel::kvm, 2s), 0s);
+    EXPECT_EQ(host_lag_of(&clock, Accel::kvm, 2s).between({}, kFailedAt), 6s);
+    EXPECT_EQ(host_lag_of(&clock, Accel::tcg, 2s).between({}, kFailedAt), 0s);
+    EXPECT_EQ(host_lag_of(nullptr, Accel::kvm, 2s).between({}, kFailedAt), 0s);
   });
 }
 
 TEST(ClockDoubt, TrustsReportsThatAreIndependentOfTheClock) {
   CaseResult result = late_fence();
   result.kernel_reports = {{1, {}, "hung_task", "", ""}};
-  EXPECT_NE(clock_lag_reason(result, {8, 8}, 12s), "");
+  EXPECT_NE(clock_lag_reason(result, {8, 8}, endless_lag()), "");
   result.kernel_reports.push_back({2, {}, "kasan", "", ""});
-  EXPECT_EQ(clock_lag_reason(result, {8, 8}, 12s), "");
+  EXPECT_EQ(clock_lag_reason(result, {8, 8}, endless_lag()), "");
   result = late_fence();
   result.verdict = Verdict::pass;
-  EXPECT_EQ(clock_lag_reason(result, {8, 8}, 12s), "");
+  EXPECT_EQ(clock_lag_reason(result, {8, 8}, endless_lag()), "");
 }
 
 TEST(ClockDoubt, TrustsLostData) {
   const auto after_audit = [](const std::string& name, bool timed_out) {
     CaseRecord record;
     record.fail(FailureClass::timeout, "waited 20 s for the mount");
+    record.add_metric(kHangMetric, 20);
     AuditResult audit;
     audit.name = name;
     audit.findings = {"what it found"};
@@ -73,7 +135,7 @@ TEST(ClockDoubt, TrustsLostData) {
     CaseResult result;
     result.verdict = Verdict::fail;
     record.copy_to(result);
-    return clock_lag_reason(result, {8, 8}, 12s);
+    return clock_lag_reason(result, {8, 8}, endless_lag());
   };
   for (const char* name :
        {"acknowledged_writes_present", "same_content_on_every_node", "fsck_clean", "deleted_files_gone"}) {
@@ -93,27 +155,26 @@ TEST(ClockDoubt, TrustsPanicsThatNoTimeoutExplains) {
     CaseResult result;
     result.verdict = Verdict::fail;
     record.copy_to(result);
-    return clock_lag_reason(result, {8, 8}, 12s);
+    return clock_lag_reason(result, {8, 8}, endless_lag());
   };
   EXPECT_EQ(panicked("panic: stack-protector: Kernel stack is corrupted in: dlm_new_lockres"), "");
   EXPECT_NE(panicked("panic: softlockup: hung tasks"), "");
   CaseResult provoked = late_fence();
   provoked.kernel_reports = {{2, {}, "panic", "panic: panic forced after error", ""}};
-  EXPECT_NE(clock_lag_reason(provoked, {8, 8}, 12s), "") << "the case expected this panic";
+  EXPECT_NE(clock_lag_reason(provoked, {8, 8}, endless_lag()), "") << "the case expected this panic";
 }
 
 TEST(ClockDoubt, ShortLagDoesNotExcuseALongHang) {
-  CaseResult wait = late_fence(), task = late_fence(), audit = late_fence();
+  CaseResult wait = failed_with({{.text = "waited", .kind = FindingKind::timeout}});
   wait.add_metric(kHangMetric, 120);
-  task.messages[0].seen = "hung";
-  task.kernel_reports = {
-      {1, {}, "hung_task", "hung", "INFO: task umount:7 blocked for more than 120 seconds.\n"}};
-  audit.audits.emplace_back().name = audit.messages[0].audit = "views";
+  CaseResult audit =
+      failed_with({{.text = "waited", .kind = FindingKind::audit, .at = kFailedAt - 120s, .audit = "views"}});
+  audit.audits.emplace_back().name = "views";
   audit.audits[0].timed_out = true;
   audit.audits[0].took = 120s;
-  for (const CaseResult& result : {wait, task, audit}) {
-    EXPECT_EQ(clock_lag_reason(result, {8, 8}, 2s), "");
-    EXPECT_NE(clock_lag_reason(result, {8, 8}, 30s), "");
+  for (const CaseResult& result : {wait, audit}) {
+    EXPECT_FALSE(is_retried(result, lag_of(59s)));
+    EXPECT_TRUE(is_retried(result, lag_of(60s)));
   }
 }
 

@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include "judge/clock_lag.h"
+
 namespace o2lab {
 
 const char* name_of(Cause cause) {
@@ -41,6 +43,8 @@ Finding FenceOracle::missing(const Expectation& expectation, std::string text) {
   out.at = expectation.since + expectation.window.within;
   out.expected = name_of(expectation.cause);
   out.seen = "it keeps running";
+  out.explaining_lag = lag_to_exhaust(expectation.window.within);
+  out.explaining_lag->length = std::max(out.explaining_lag->length, kWaitAfterWindow);
   return out;
 }
 
@@ -126,20 +130,18 @@ void FenceOracle::death(const Death& death) {
   const std::string wanted = fmt::format("{} after {} to {}", name_of(expected.cause),
                                          human(expected.window.not_before), human(expected.window.within));
   if (!expected.allows(death.cause))
-    add_violation(death,
-                  fmt::format("node {} died by {} where {} was expected: {}", death.node,
-                              name_of(death.cause), name_of(expected.cause), death.detail),
-                  wanted);
-  else if (after > expected.window.within)
-    add_violation(death,
-                  fmt::format("node {} died by {} after {}, later than its bound of {}", death.node,
-                              name_of(death.cause), human(after), human(expected.window.within)),
-                  wanted);
-  else if (after < expected.window.not_before)
-    add_violation(death,
-                  fmt::format("node {} died by {} after {}, earlier than {}", death.node,
-                              name_of(death.cause), human(after), human(expected.window.not_before)),
-                  wanted);
+    return add_violation(death,
+                         fmt::format("node {} died by {} where {} was expected: {}", death.node,
+                                     name_of(death.cause), name_of(expected.cause), death.detail),
+                         wanted);
+  const Window& window = expected.window;
+  if (after >= window.not_before && after <= window.within) return;
+  add_violation(death,
+                fmt::format("node {} died by {} after {}, {}", death.node, name_of(death.cause), human(after),
+                            after > window.within ? "later than its bound of " + human(window.within)
+                                                  : "earlier than " + human(window.not_before)),
+                wanted);
+  violations_.back().explaining_lag = lag_to_miss_bounds(after, window.not_before, window.within);
 }
 
 void FenceOracle::add_violation(const Death& death, std::string text, std::string expected) {

@@ -57,6 +57,9 @@ inline Window between(Duration earliest, Duration latest) {
 /// nodes. All methods are thread-safe.
 class FenceOracle {
  public:
+  /// A case waits this much longer for a death, so that a late one differs from a missing one.
+  static constexpr Duration kWaitAfterWindow = 15s;
+
   struct Expectation {
     int node = 0;
     Cause cause = Cause::unknown;

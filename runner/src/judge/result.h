@@ -50,6 +50,13 @@ FindingKind finding_kind_named(const std::string& name);
 /// Returns the suffix " (while: STEP)" for the text of a finding, or an empty string if there is no step.
 std::string step_suffix(const std::string& step);
 
+/// The least delay by the host that could have caused a finding, and when it must have occurred.
+struct ExplainingLag {
+  Duration length{};
+  Duration window{};  ///< the time before the finding that counts
+  bool operator==(const ExplainingLag&) const = default;
+};
+
 /// A problem that a case has found, or a remark about the case. Reports evaluate the structured fields, and
 /// use `text` only for display.
 struct Finding {
@@ -71,6 +78,8 @@ struct Finding {
   /// The source of this finding, which may differ from that of the case's other findings. It is `none` for a
   /// remark, and in the results of older releases.
   FailureClass failure = FailureClass::none;
+  /// Set by checks of times. It decides a retry (judge/clock_lag.h), and is not stored.
+  std::optional<ExplainingLag> explaining_lag = {};
   bool operator==(const Finding&) const = default;
   /// Returns the source location, such as "cases/fencing.cc:31", or an empty string if there is none.
   std::string place() const;
@@ -136,6 +145,9 @@ ClusterSettings cluster_settings(const Topology& topology, int nodes);
 
 /// The metric that marks a result whose nodes ran with KVM. One run may use both accelerators.
 inline constexpr const char* kUsedKvmMetric = "used_kvm";
+
+/// The metric with the number of attempts that were discarded because of the host or the lab.
+inline constexpr const char* kHostRetriesMetric = "host_retries";
 
 struct CaseResult {
   std::string suite;

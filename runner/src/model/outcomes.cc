@@ -40,11 +40,13 @@ std::optional<Disagreement> compare_track(const Subject& subject, const Track& r
         subject, ranges[common].latest,
         fmt::format("missing: {}, {}", describe(subject, values[common]), due_text(ranges[common]))};
   for (size_t i = 0; i < common && subject.has_deadline(); ++i) {
-    const bool is_early = real.times[i] < ranges[i].earliest - kEarlyTolerance;
-    if (is_early || real.times[i] > ranges[i].latest + kLateTolerance)
+    const Duration early = ranges[i].earliest - kEarlyTolerance - real.times[i],
+                   late = real.times[i] - ranges[i].latest - kLateTolerance;
+    if (early > 0s || late > 0s)
       return Disagreement{
           subject, real.times[i],
-          fmt::format("too {}: {}, {}", is_early ? "early" : "late", seen_text(i), due_text(ranges[i]))};
+          fmt::format("too {}: {}, {}", early > 0s ? "early" : "late", seen_text(i), due_text(ranges[i])),
+          std::max(early, late)};
   }
   return std::nullopt;
 }

@@ -11,6 +11,8 @@ struct Disagreement {
   Subject subject;
   Duration at = 0s;
   std::string text;
+  Duration missed_by =
+      0s;  ///< how far an event lies outside its tolerated times; zero if that is not the fault
 };
 
 class Outcomes {

@@ -8,6 +8,7 @@
 #include "bugs/kernel_bugs.h"
 #include "caseapi/series_parts.h"
 #include "judge/case_skip.h"
+#include "judge/clock_lag.h"
 #include "kernel/custom_kernels.h"
 #include "model/cluster_model.h"
 #include "model/sequence_generator.h"
@@ -58,6 +59,9 @@ Finding finding_of(const std::vector<model::Disagreement>& disagreements, TimePo
   const model::Disagreement& first = disagreements.front();
   Finding finding{
       .text = "model of o2cb: " + first.text, .kind = FindingKind::check, .at = step_began + first.at};
+  finding.explaining_lag =
+      first.missed_by > 0s ? ExplainingLag{first.missed_by, first.at}
+                           : lag_to_exhaust(std::max<Duration>(first.at, 2 * O2cbTimeouts::heartbeat_period));
   if (first.subject.node != 0) finding.nodes = {first.subject.node};
   for (size_t i = 1; i < std::min(disagreements.size(), kMaxListedDisagreements); ++i)
     finding.text += "\nalso " + disagreements[i].text;

@@ -133,9 +133,7 @@ std::string console_summary(const RunResult& run, const fs::path& run_dir, bool 
   add_costs(out, run);
   add_slowest_cases(out, run.cases);
   for (const std::string& line : skip_lines(run.cases)) out.line("skipped", line);
-  for (const CaseResult& c : run.cases)
-    for (const std::string& reason : c.retry_reasons)
-      out.line("retried", fmt::format("{}: {}", display_name(c), to_truncated_line(reason, 120)));
+  for (const std::string& line : retry_lines(run.cases)) out.line("retried", line);
   for (const std::string& line : warning_lines(run.cases)) out.line("warning", line);
   add_failures(out, run, run_dir);
   add_known_failures(out, run.cases);
@@ -148,6 +146,7 @@ std::string console_summary(const RunResult& run, const fs::path& run_dir, bool 
   if (const auto errors = n.errors - std::ranges::count_if(run.cases, is_setup_failure); errors > 0)
     out.line("note", fmt::format("{} of the failures {}, not a verdict on the kernel", errors,
                                  errors == 1 ? "is an infrastructure error" : "are infrastructure errors"));
+  if (const std::string text = retried_passes_text(run.cases); !text.empty()) out.line("note", text);
   const std::vector<std::string> problems = run_level_failures(run);
   for (const std::string& problem : problems) out.error_line("problem", to_truncated_line(problem, 400));
   const Verdict verdict = verdict_of_exit_code(exit_code_of(run));

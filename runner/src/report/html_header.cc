@@ -143,6 +143,7 @@ std::string run_header_html(const RunResult& run, const CaseLabels& labels, cons
     out += fmt::format("<p>{} of the failures {} (INFRA), which says nothing about the kernel.</p>\n", errors,
                        errors == 1 ? "is an infrastructure error" : "are infrastructure errors");
   out += failure_list_html(run, labels, sections) + caveat_lines_html("Warning", warning_lines(run.cases)) +
+         caveat_lines_html("Retried", retry_lines(run.cases)) +
          caveat_lines_html("Skipped", skip_lines(run.cases));
   if (const std::string omitted = omitted_cases_text(run); !omitted.empty())
     out += "<p class=\"soft small\">" + escape_html(omitted) + "</p>\n";

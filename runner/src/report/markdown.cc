@@ -71,7 +71,9 @@ std::string markdown_code(const std::string& text, size_t max_bytes) {
 }
 
 std::string markdown_summary(const RunResult& run) {
-  std::vector<std::string> problems, failed, expected, known, skipped, warnings;
+  std::vector<std::string> problems, failed, expected, known, skipped, warnings, retried;
+  for (const std::string& line : retry_lines(run.cases))
+    retried.push_back(markdown_code(line, kMaxHeadlineBytes));
   for (const std::string& line : warning_lines(run.cases)) warnings.push_back(markdown_code(line));
   for (const std::string& line : {known_bugs_summary(run.cases), gone_bugs_summary(run.cases)})
     if (!line.empty()) known.push_back(markdown_code(line));
@@ -92,10 +94,10 @@ std::string markdown_summary(const RunResult& run) {
   return fmt::format("## o2lab: {}{}\n", summary_line(count_results(run.cases)),
                      run.unfinished.empty() ? "" : "; the run did not finish") +
          markdown_conclusion(run) + (omitted.empty() ? "" : "\n" + omitted + "\n") +
-         markdown_list("Problems", problems) + markdown_list("Failed", failed) + markdown_incidents(run) +
-         markdown_list("Warnings", warnings) + markdown_list("Failed as expected", expected) +
-         markdown_list("Known bugs", known) + markdown_list("Skipped", skipped) +
-         markdown_list("Set-up", markdown_setup_items(run));
+         markdown_list("Problems", problems) + markdown_list("Failed", failed) +
+         markdown_list("Retried", retried) + markdown_incidents(run) + markdown_list("Warnings", warnings) +
+         markdown_list("Failed as expected", expected) + markdown_list("Known bugs", known) +
+         markdown_list("Skipped", skipped) + markdown_list("Set-up", markdown_setup_items(run));
 }
 
 }  // namespace o2lab

@@ -33,6 +33,20 @@ std::vector<std::string> warning_lines(const std::vector<CaseResult>& cases) {
   return out;
 }
 
+std::vector<std::string> retry_lines(const std::vector<CaseResult>& cases) {
+  std::vector<std::string> out;
+  for (const CaseResult& c : cases)
+    for (const std::string& reason : c.retry_reasons)
+      out.push_back(fmt::format("{}: {}", display_name(c), to_truncated_line(reason, 240)));
+  return out;
+}
+
+std::string retried_passes_text(const std::vector<CaseResult>& cases) {
+  const auto count = std::ranges::count_if(
+      cases, [](const CaseResult& c) { return c.verdict == Verdict::pass && c.attempts > 1; });
+  return count == 0 ? "" : format_count_with_noun(count, "case") + " passed only after a retry";
+}
+
 std::vector<std::string> skip_lines(const std::vector<CaseResult>& cases) {
   std::map<std::string, std::vector<std::string>> by_reason;
   for (const CaseResult& c : cases)

@@ -16,6 +16,10 @@ inline constexpr const char* kOmittedCasesKey = "omitted_cases";
 /// Returns each warning once, however often its case was repeated. The warnings of an audit that warned in
 /// more than two cases are combined into one line.
 std::vector<std::string> warning_lines(const std::vector<CaseResult>& cases);
+/// Returns one line for each discarded attempt.
+std::vector<std::string> retry_lines(const std::vector<CaseResult>& cases);
+/// Returns "2 cases passed only after a retry", or an empty string.
+std::string retried_passes_text(const std::vector<CaseResult>& cases);
 /// Returns one line for each reason for a skip, with the names or the number of its cases.
 std::vector<std::string> skip_lines(const std::vector<CaseResult>& cases);
 /// Returns a sentence on the standard cases that the selection has omitted, or an empty string.

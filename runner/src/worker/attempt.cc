@@ -149,7 +149,7 @@ CaseAttempt::~CaseAttempt() {
 void CaseAttempt::reset_evidence() {
   evidence_.reset();
   first_event_position_ = lab_.events().position();
-  initial_clock_lag_ = o2lab::total_clock_lag(lab_.clock(), lab_.accel(), live_cluster_.qemu_cpu_time());
+  initial_cpu_time_ = live_cluster_.qemu_cpu_time();
 }
 
 CaseResult CaseAttempt::begin_attempt(const RegisteredCase& test_case, uint64_t seed) {
@@ -169,9 +169,8 @@ CaseResult CaseAttempt::begin_attempt(const RegisteredCase& test_case, uint64_t 
   return result;
 }
 
-Duration CaseAttempt::clock_lag() const {
-  return o2lab::total_clock_lag(lab_.clock(), lab_.accel(), live_cluster_.qemu_cpu_time()) -
-         initial_clock_lag_;
+HostLag CaseAttempt::clock_lag() const {
+  return host_lag_of(lab_.clock(), lab_.accel(), live_cluster_.qemu_cpu_time() - initial_cpu_time_);
 }
 
 void CaseAttempt::run_and_record_errors(const std::function<void()>& work) {
@@ -362,6 +361,11 @@ void CaseAttempt::decide_verdict(const CaseSpec& spec, const fs::path& case_dir,
     for (const Finding& lost : record.lost_lines()) record.fail(FailureClass::infra, lost);
   result.ended = Clock::now();
   record.copy_to(result);
+  // A wait that a death has aborted reports only the text of that finding.
+  for (const Finding& violation : evidence_.oracle.verdict())
+    for (Finding& one : result.messages)
+      if (one.text.starts_with(violation.text))
+        one.explaining_lag = violation.explaining_lag.value_or(lag_to_lose_member(result));
   const std::optional<Finding> infra_failure = infrastructure_failure_finding(lab_, first_event_position_);
   if (result.failure != FailureClass::none) {
     lab_.check_free_disk_space();

@@ -6,6 +6,7 @@
 #include <mutex>
 
 #include "judge/audits.h"
+#include "judge/clock_lag.h"
 #include "worker/case_bundle.h"
 #include "worker/cluster_source.h"
 #include "worker/live_cluster.h"
@@ -28,8 +29,7 @@ class CaseAttempt {
                  const Schedule* replayed);
   /// Returns the position of the attempt's first event in the event log.
   size_t first_event() const { return first_event_position_; }
-  /// Returns how far the nodes have lagged behind the lab clock because the host could not keep up with it.
-  Duration clock_lag() const;
+  HostLag clock_lag() const;
 
  private:
   /// Discards the node deaths, kernel reports and findings recorded so far. Everything from now on counts for
@@ -66,7 +66,7 @@ class CaseAttempt {
   CaseBundle& bundle_;
   ClusterSource& cluster_source_;
   size_t first_event_position_ = 0;
-  Duration initial_clock_lag_{};    ///< the lab clock's lag when the attempt started
+  Duration initial_cpu_time_{};     ///< the CPU time of the nodes when the attempt started
   std::mutex failure_state_mutex_;  ///< needed because the case body may use several threads
   fs::path failure_state_dir_;      ///< the case directory; cleared once save_failure_state() has run
   /// When the body threw an error. Saving the state of the nodes delays its arrival by seconds.

@@ -214,6 +214,8 @@ CaseResult Worker::run(const RegisteredCase& requested, const Trial& trial) {
     module_swap_source_.power_off();
   }
   result.host_time = HostClock::now() - began;
+  if (retry_reasons.size() > races.size())
+    result.add_metric(kHostRetriesMetric, static_cast<double>(retry_reasons.size() - races.size()));
   const size_t begun = first_event_position_;
   const size_t ended = lab_.events().position();
   if (const auto schedule = evidence_.record.schedule())
@@ -244,7 +246,8 @@ std::string Worker::reason_to_retry(const CaseResult& result, bool first) {
     next_clock_speed_ = slower_speed(pace);
     return doubt;
   }
-  return first && result.failure == FailureClass::infra ? result.reason() : "";
+  // A set-up that times out may have met a hang of the kernel.
+  return first && result.failure == FailureClass::infra && !is_setup_failure(result) ? result.reason() : "";
 }
 
 void Worker::save_and_shrink_schedule(const RegisteredCase& test_case, const Trial& trial,

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "cluster/module_swap.h"
+#include "judge/clock_lag.h"
 #include "worker/case_bundle.h"
 #include "worker/fresh_cluster.h"
 #include "worker/swapped_cluster.h"
@@ -67,8 +68,8 @@ class Worker {
   CaseBundle bundle_;
   std::optional<ModulePrefix> modules_to_swap_in_;  ///< modules to swap in; empty: the kernel's own
   size_t first_event_position_ = 0;                 ///< position of the last attempt's first event
-  Duration clock_lag_{};         ///< how far the nodes lagged behind the lab clock in the last attempt
-  ClockSpeed next_clock_speed_;  ///< the clock speed for the next attempt
+  HostLag clock_lag_;                               ///< of the last attempt
+  ClockSpeed next_clock_speed_;                     ///< the clock speed for the next attempt
 };
 
 }  // namespace o2lab

@@ -14,7 +14,7 @@ static void follow_cpu_time(struct o2lab_clock* clock, int64_t passed, int64_t u
   o2lab_clock_set(&clock->busy_speed, o2lab_clamp(speed, BUSY_SPEED / 32, BUSY_SPEED));
 }
 
-#define o2lab_clock_record_cpu_use(clock, passed, used, lab) follow_cpu_time(clock, passed, used)
+#define o2lab_clock_record_cpu_use(clock, passed, used, lab, end) follow_cpu_time(clock, passed, used)
 #include "qemu_clock.c"
 
 // The machine has no runner that would create the file. The priority puts this before init_lab_clock().

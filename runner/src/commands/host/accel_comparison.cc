@@ -6,7 +6,6 @@
 #include <algorithm>
 
 #include "base/pattern.h"
-#include "judge/bug_effects.h"
 #include "stats/stored_case.h"
 
 namespace o2lab {
@@ -15,9 +14,7 @@ namespace {
 
 /// A retry may have run in real time, so its verdict says nothing about the clock.
 bool was_retried_for_the_host(const CaseResult& result) {
-  return result.attempts > 1 + std::ranges::count_if(result.known_bugs, [](const auto& bug) {
-                             return bug.second == bug_effect::kRetried;
-                           });
+  return result.facts.contains(kHostRetriesMetric);
 }
 
 std::string compared_verdict_text(const CaseResult& result) {

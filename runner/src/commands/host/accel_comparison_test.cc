@@ -50,7 +50,7 @@ TEST_F(AccelComparisonTest, VerdictsMustAgree) {
 }
 
 TEST_F(AccelComparisonTest, PassAfterARetryDoesNotCount) {
-  kvm_.cases[0].attempts = 2;
+  kvm_.cases[0].add_metric(kHostRetriesMetric, 1);
   EXPECT_EQ(compare().reason, "Fencing.Split: pass under TCG, retry under KVM");
 }
 
