@@ -88,7 +88,8 @@ Death ExpectedFence::wait() {
 }
 
 Lab::Lab(const CaseSpec& spec, Cluster& cluster, O2cb& o2cb, WaitHub& hub, EventLog& events,
-         FenceOracle& oracle, CaseRecord& record, bool no_faults, uint64_t seed, const Schedule* replayed)
+         FenceOracle& oracle, CaseRecord& record, bool no_faults, uint64_t seed, const Schedule* replayed,
+         const KnownBugPolicy* known_bugs)
     : spec_(spec),
       cluster_(cluster),
       o2cb_(o2cb),
@@ -99,7 +100,8 @@ Lab::Lab(const CaseSpec& spec, Cluster& cluster, O2cb& o2cb, WaitHub& hub, Event
       record_(record),
       faults_disabled_(no_faults),
       seed_(seed),
-      replayed_schedule_(replayed) {
+      replayed_schedule_(replayed),
+      known_bug_policy_(known_bugs) {
   // On the other stacks, the case or a cluster manager decides when a node is dead.
   if (!stack_of(topology()).runs_any_case) return;
   const StackBounds bounds = stack_->bounds();

@@ -32,6 +32,7 @@ namespace o2lab {
 
 class History;
 struct HistoryPlan;
+struct KnownBugPolicy;
 class Lab;
 class FaultTrigger;
 class NodeRole;
@@ -78,7 +79,8 @@ class Undo {
 class Lab {
  public:
   Lab(const CaseSpec& spec, Cluster& cluster, O2cb& o2cb, WaitHub& hub, EventLog& events, FenceOracle& oracle,
-      CaseRecord& record, bool no_faults = false, uint64_t seed = 0, const Schedule* replayed = nullptr);
+      CaseRecord& record, bool no_faults = false, uint64_t seed = 0, const Schedule* replayed = nullptr,
+      const KnownBugPolicy* known_bugs = nullptr);
 
   const CaseSpec& spec() const { return spec_; }
   const Topology& topology() const { return cluster_.topology(); }
@@ -99,6 +101,8 @@ class Lab {
   Schedule use_schedule(const Schedule& own);
   FenceOracle& oracle() { return oracle_; }
   CaseRecord& record() { return record_; }
+  /// Returns the policy that avoid_known_bug() follows. Null means the default policy.
+  const KnownBugPolicy* known_bug_policy() const { return known_bug_policy_; }
 
   Node& node(int number) { return cluster_.node(number); }
   std::vector<Node*> nodes() { return cluster_.nodes(); }
@@ -306,6 +310,7 @@ class Lab {
   const bool faults_disabled_;
   const uint64_t seed_;
   const Schedule* const replayed_schedule_;
+  const KnownBugPolicy* const known_bug_policy_;
   /// The paths of the active faults that fail requests, by node and volume. 0 means all paths.
   std::map<std::pair<int, int>, std::multiset<int>> failing_paths_;
   std::list<HostPower::Supply> power_switch_faults_;  ///< oldest first
