@@ -18,22 +18,26 @@ bool was_retried_for_the_host(const CaseResult& result) {
 }
 
 std::string compared_verdict_text(const CaseResult& result) {
-  if (result.failed_as_expected()) return "known";
-  return result.verdict == Verdict::pass && was_retried_for_the_host(result) ? "retry"
-                                                                             : name_of(result.verdict);
+  if (was_retried_for_the_host(result)) return "retry";
+  return result.failed_as_expected() ? "known" : name_of(result.verdict);
 }
 
-bool has_no_further_finding(const CaseResult& kvm, const CaseResult& tcg) {
-  const std::vector<StoredFinding> under_tcg = findings_to_store(tcg);
-  return std::ranges::all_of(findings_to_store(kvm), [&](const StoredFinding& one) {
-    return std::ranges::count(under_tcg, one.id, &StoredFinding::id) > 0;
-  });
+/// Returns the summary of a finding that only `one` has, or an empty string.
+std::string further_finding_of(const CaseResult& one, const CaseResult& other) {
+  const std::vector<StoredFinding> shared = findings_to_store(other);
+  for (const StoredFinding& finding : findings_to_store(one))
+    if (std::ranges::count(shared, finding.id, &StoredFinding::id) == 0) return finding.summary;
+  return "";
 }
 
-/// A known bug need not show in every run.
-bool verdicts_agree(const CaseResult& tcg, const CaseResult& kvm) {
-  return tcg.has_verdict() == kvm.has_verdict() && tcg.failed() == kvm.failed() &&
-         (kvm.failed() ? has_no_further_finding(kvm, tcg) : !was_retried_for_the_host(kvm));
+/// Returns an empty string if the verdicts agree. A known bug need not show in every run.
+std::string verdict_difference(const CaseResult& tcg, const CaseResult& kvm) {
+  if (tcg.has_verdict() != kvm.has_verdict() || tcg.failed() != kvm.failed() || was_retried_for_the_host(kvm))
+    return fmt::format("{} under TCG, {} under KVM", compared_verdict_text(tcg), compared_verdict_text(kvm));
+  if (!kvm.failed()) return "";
+  if (const std::string text = further_finding_of(kvm, tcg); !text.empty()) return "only under KVM: " + text;
+  if (const std::string text = further_finding_of(tcg, kvm); !text.empty()) return "only under TCG: " + text;
+  return "";
 }
 
 /// A fault meets the heartbeat and the keepalive at any phase of their periods of 2 s. A wide window shows
@@ -59,11 +63,10 @@ struct CaseCosts {
 class AccelTable {
  public:
   void add_case(const CaseResult& tcg, const CaseResult& kvm) {
-    const std::string on_tcg = compared_verdict_text(tcg), on_kvm = compared_verdict_text(kvm);
-    const bool agrees = verdicts_agree(tcg, kvm);
-    rows_ += row(on_tcg, on_kvm, tcg_.add(tcg), kvm_.add(kvm), marked(tcg.full_name(), agrees));
-    if (!agrees)
-      differences_.push_back(fmt::format("{}: {} under TCG, {} under KVM", tcg.full_name(), on_tcg, on_kvm));
+    const std::string difference = verdict_difference(tcg, kvm);
+    rows_ += row(compared_verdict_text(tcg), compared_verdict_text(kvm), tcg_.add(tcg), kvm_.add(kvm),
+                 marked(tcg.full_name(), difference.empty()));
+    if (!difference.empty()) differences_.push_back(tcg.full_name() + ": " + difference);
     if (kvm.has_verdict()) ++(kvm.failed() ? failed_ : passed_);
     add_fence_times(tcg, kvm);
   }

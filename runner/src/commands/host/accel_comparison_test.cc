@@ -54,6 +54,19 @@ TEST_F(AccelComparisonTest, PassAfterARetryDoesNotCount) {
   EXPECT_EQ(compare().reason, "Fencing.Split: pass under TCG, retry under KVM");
 }
 
+TEST_F(AccelComparisonTest, FailuresMustHaveTheSameFindingsAndNoRetry) {
+  CaseResult &tcg = tcg_.cases[0], &kvm = kvm_.cases[0];
+  tcg.verdict = kvm.verdict = Verdict::fail;
+  tcg.messages = kvm.messages = {{"waited for the mount", "", 0, FindingKind::timeout}};
+  kvm.messages.push_back({"wrong size", "", 0, FindingKind::check});
+  EXPECT_EQ(compare().reason, "Fencing.Split: only under KVM: wrong size");
+  std::swap(tcg.messages, kvm.messages);
+  EXPECT_EQ(compare().reason, "Fencing.Split: only under TCG: wrong size");
+  kvm.messages = tcg.messages;
+  kvm.add_metric(kHostRetriesMetric, 1);
+  EXPECT_EQ(compare().reason, "Fencing.Split: fail under TCG, retry under KVM");
+}
+
 TEST_F(AccelComparisonTest, ErrorUnderTcgHidesNoDifferenceOfAnotherCase) {
   kvm_.cases[0].verdict = Verdict::fail;
   tcg_.cases.emplace_back().verdict = Verdict::error;
