@@ -39,7 +39,14 @@ void export_night(const Night& night, const NightSummary& summary, const fs::pat
     merged = merge_runs(parts, expected);
   }
   // The exit code of a fixed plan already follows from its cases.
-  if (!night.has_plan()) store_conclusion(merged.run, {summary.exit_code, night_headline(summary)});
+  if (!night.has_plan()) {
+    store_conclusion(merged.run, {summary.exit_code, night_headline(summary)});
+    // The night has already judged the runs that ended early. Their state would override its exit code.
+    if (summary.exit_code == 0) {
+      merged.run.unfinished.clear();
+      merged.run.unmet.clear();
+    }
+  }
   write_run_reports(merged.run, write_merged_cases(merged, dir), dir);
   NightSummary without_links = summary;
   without_links.kept_nights.clear();
