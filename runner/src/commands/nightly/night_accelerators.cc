@@ -6,6 +6,7 @@
 #include "base/strings.h"
 #include "commands/nightly/night_cases.h"
 #include "commands/nightly/night_items.h"
+#include "stats/stored_case.h"
 #include "vm/accel.h"
 #include "vm/kvm_approval.h"
 
@@ -92,12 +93,16 @@ void rerun_kvm_failures_under_tcg(Night& night, const Configuration& row) {
   }
 }
 
-std::string tcg_rerun_suffix(const Night& night, const Configuration& row, const std::string& case_name) {
+std::string tcg_rerun_suffix(const Night& night, const Configuration& row, const std::string& case_name,
+                             const FindingId& finding) {
   for (const fs::path& dir : entries_matching(night.dir_of(row), "shard-*")) {
     const std::map<std::string, CaseResult> reruns = tcg_reruns_in(dir);
-    if (const auto found = reruns.find(case_name); found != reruns.end())
-      return found->second.failed() ? "; the case also fails under TCG"
-                                    : "; under KVM only: a rerun under TCG has passed";
+    const auto found = reruns.find(case_name);
+    if (found == reruns.end()) continue;
+    if (!found->second.counts_as_failure()) return "; under KVM only: a rerun under TCG has passed";
+    return std::ranges::count(findings_to_store(found->second), finding, &StoredFinding::id) > 0
+               ? "; the case also fails under TCG"
+               : "; the case fails differently under TCG";
   }
   return "";
 }

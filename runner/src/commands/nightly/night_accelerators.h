@@ -4,6 +4,7 @@
 #pragma once
 
 #include "commands/nightly/night.h"
+#include "judge/finding_id.h"
 
 namespace o2lab {
 
@@ -16,6 +17,7 @@ std::vector<std::string> accelerator_remarks(const Night& night, const Configura
 /// The results change no verdict, and stay out of the configuration's history.
 void rerun_kvm_failures_under_tcg(Night& night, const Configuration& row);
 /// Returns the result of that rerun as a suffix for the note of a failure; empty if there was none.
-std::string tcg_rerun_suffix(const Night& night, const Configuration& row, const std::string& case_name);
+std::string tcg_rerun_suffix(const Night& night, const Configuration& row, const std::string& case_name,
+                             const FindingId& finding);
 
 }  // namespace o2lab

@@ -176,7 +176,7 @@ class ConfigurationNotes {
       if (standing.novelty == Novelty::known ||
           (has_search && !standing.bug.empty() && search->is_on_good_kernel))
         continue;
-      const std::string under_tcg = tcg_rerun_suffix(night_, row_, name);
+      const std::string under_tcg = tcg_rerun_suffix(night_, row_, name, standing.finding.id);
       const std::string text =
           fmt::format("{} ({}){}", standing.finding.summary, standing.explanation, under_tcg);
       if (standing.novelty == Novelty::flaky &&
