@@ -172,8 +172,7 @@ build() { # DIR
   exec 9>"$work.lock"
   if ! flock -w 1 9; then
     notice "waiting for another kernel build to release the lock $work.lock"
-    # A build that prints nothing for long is stopped.
-    until flock -w 600 9; do notice "still waiting for the lock $work.lock"; done
+    flock 9
   fi
   if [[ $mode != config && -f $1/build.json ]]; then return; fi
   obj=$work/obj

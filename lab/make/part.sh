@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Runs one step of `make test` or `make lab-test` and prints its duration. Sends SIGNAL if the step still runs after LIMIT
 # seconds, so that a hang becomes a failure with the step's name long before the CI job times out.
-# A build has the LIMIT idle:SECONDS, which counts only the time in which none of its processes starts, ends or writes anything.
+# A build has the LIMIT idle:SECONDS, which counts only the time in which none of its processes starts, ends, writes anything
+# or waits for a lock.
 # Usage: part.sh NAME LIMIT SIGNAL COMMAND [ARGUMENT…]
 set -euo pipefail
 
@@ -37,7 +38,11 @@ forward_signal() { # SIGNAL
 
 print_activity() {
   local pid
-  for pid in $(descendants "$child"); do grep -sH ^wchar "/proc/$pid/io" || echo "$pid"; done
+  for pid in $(descendants "$child"); do
+    grep -sH ^wchar "/proc/$pid/io" || echo "$pid"
+    # The build that holds the lock has its own limit.
+    if grep -qE -- "-> FLOCK +\w+ +\w+ +$pid " /proc/locks; then echo "$pid waits at $SECONDS"; fi
+  done
 }
 
 # Ends the step at its limit. Returns as soon as its input is closed.

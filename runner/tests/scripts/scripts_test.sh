@@ -70,6 +70,8 @@ slow_build=(sh -c 'for i in $(seq 25); do echo $i; sleep 0.2; done')
 check 'part.sh: a build that advances outlasts its limit' grep -qx 25 "$tmp/out"
 "${step[@]}" 1 TERM "${slow_build[@]}" </dev/null >"$tmp/out" 2>&1 || code=$?
 check 'part.sh: any other step ends at its limit' test "$code $(grep -c '^step: still running after 1 s' "$tmp/out")" = '124 1'
+flock "$tmp/lock" "${step[@]}" idle:1 TERM flock -E 75 -w 4 "$tmp/lock" true </dev/null >/dev/null 2>&1 || code=$?
+check 'part.sh: a build that waits for a lock outlasts its limit' test "$code" = 75
 "${step[@]}" idle:1 TERM sleep 60 </dev/null >/dev/null 2>"$tmp/err" || true
 check 'part.sh: a build without progress is ended' grep -q '^step: no progress for 1 s: .* the same command continues' "$tmp/err"
 check 'part.sh: lists only the processes of the step' test "$(wc -l <"$tmp/err") $(grep -c 'sleep 60$' "$tmp/err")" = '3 1'
