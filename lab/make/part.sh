@@ -40,8 +40,8 @@ print_activity() {
   local pid
   for pid in $(descendants "$child"); do
     grep -sH ^wchar "/proc/$pid/io" || echo "$pid"
-    # The build that holds the lock has its own limit.
-    if grep -qE -- "-> FLOCK +\w+ +\w+ +$pid " /proc/locks; then echo "$pid waits at $SECONDS"; fi
+    # Another build may hold a lock for hours.
+    if ((SECONDS < 4 * 3600)) && grep -qE -- "-> FLOCK +\w+ +\w+ +$pid " /proc/locks; then echo "$pid waits at $SECONDS"; fi
   done
 }
 
