@@ -129,9 +129,9 @@ TEST_F(ClockPage, SlowsDownWhenNodesAreStarvedOfCpu) {
 TEST_F(ClockPage, DelayOfAFaultIsNoLag) {
   page_.injected_delay_end = 9 * kSecond;
   o2lab_clock_record_lag(&page_, 10 * kSecond, 5 * kSecond);
-  EXPECT_EQ(page_.lag_count, 0U);
+  EXPECT_EQ(page_.lags[0].length, kSecond);
   o2lab_clock_record_lag(&page_, 15 * kSecond, 5 * kSecond);
-  EXPECT_EQ(page_.lag_count, 1U);
+  EXPECT_EQ(page_.lags[1].length, 5 * kSecond);
 }
 
 TEST_F(ClockPage, NodeKilledWhilePublishingDoesNotCorruptTheClock) {

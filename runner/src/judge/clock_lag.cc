@@ -8,6 +8,7 @@
 
 #include "base/pattern.h"
 #include "base/strings.h"
+#include "judge/silence_audit.h"
 
 namespace o2lab {
 
@@ -49,16 +50,6 @@ bool is_lockup(const CaseKernelReport& report) {
   return report.kind.ends_with("_lockup") || report.kind == "hung_task" || report.kind == "rcu_stall";
 }
 
-/// A stall of the host ends. A lockup that is reported again, or after which a wait expires, has not ended.
-bool has_lasting_lockup(const CaseResult& result) {
-  std::set<int> nodes;
-  for (const CaseKernelReport& report : result.kernel_reports)
-    if (is_lockup(report) && report_caused_case_failure(result, report) && !nodes.insert(report.node).second)
-      return true;
-  return !nodes.empty() && (std::ranges::count(result.messages, FindingKind::timeout, &Finding::kind) > 0 ||
-                            std::ranges::any_of(result.audits, &AuditResult::timed_out));
-}
-
 /// A node that spins on a starved CPU lags too, so the host must have taken nearly all of the time.
 ExplainingLag lag_to_lock_up(const CaseKernelReport& report) {
   constexpr int kDefaultSeconds = 20;
@@ -75,9 +66,10 @@ std::optional<ExplainingLag> lag_to_cause(const CaseResult& result, const Findin
     for (const CaseKernelReport& report : result.kernel_reports)
       if (report.title == finding.seen && is_lockup(report)) return lag_to_lock_up(report);
   if (finding.kind == FindingKind::kernel_report || finding.kind == FindingKind::death ||
-      finding.kind == FindingKind::audit)
+      finding.audit == kDownNodeStoppedHeartbeatAuditName)
     return lag_to_lose_member(result);
-  if (const auto metric = result.facts.find(kHangMetric); metric != result.facts.end())
+  if (const auto metric = result.facts.find(kHangMetric);
+      metric != result.facts.end() && &finding == &result.messages.front())
     return lag_to_exhaust(std::chrono::round<Duration>(metric->second * 1s));
   return std::nullopt;
 }
@@ -92,17 +84,39 @@ std::string proof_against_host(const CaseResult& result, const Finding& finding,
       at += audit.took;  // the finding has the time at which the audit began
     }
   if (!needed) return "";
+  // These findings have the time at which a heartbeat or a death was due.
+  if (finding.audit == kDownNodeStoppedHeartbeatAuditName || finding.kind == FindingKind::missing_death) {
+    at += needed->length;
+    needed->window += needed->length;
+  }
   const Duration seen = lag.between(at - needed->window, at);
   if (seen == 0s || seen < needed->length) return "";
   return fmt::format("the host delayed its nodes for {} of the last {}", human(seen), human(needed->window));
 }
 
-/// Other findings may be consequences of the first one.
-bool needs_own_proof(const Finding& finding) {
-  return finding.kind == FindingKind::interval || finding.kind == FindingKind::kernel_report;
+/// The case goes on after an interval outside its bounds. Any other failure ends it, and may have
+/// consequences.
+bool is_explained_by_lag(const CaseResult& result, const HostLag& lag) {
+  bool has_ended = false;
+  for (const Finding& finding : result.messages) {
+    if (finding.kind == FindingKind::note) continue;
+    const bool needs_proof = !has_ended || finding.kind == FindingKind::kernel_report;
+    if (finding.of_data || (needs_proof && proof_against_host(result, finding, lag).empty())) return false;
+    has_ended = has_ended || finding.kind != FindingKind::interval;
+  }
+  return true;
 }
 
 }  // namespace
+
+bool has_lasting_lockup(const CaseResult& result) {
+  std::set<int> nodes;
+  for (const CaseKernelReport& report : result.kernel_reports)
+    if (is_lockup(report) && report_caused_case_failure(result, report) && !nodes.insert(report.node).second)
+      return true;
+  return !nodes.empty() && (std::ranges::count(result.messages, FindingKind::timeout, &Finding::kind) > 0 ||
+                            std::ranges::any_of(result.audits, &AuditResult::timed_out));
+}
 
 bool has_definite_kernel_bug_report(const CaseResult& result) {
   return std::any_of(result.kernel_reports.begin(), result.kernel_reports.end(),
@@ -144,18 +158,19 @@ ExplainingLag lag_to_lose_member(const CaseResult& result) {
   if (const auto& cluster = result.cluster; cluster && cluster->other_stack.empty())
     timeout =
         std::min<Duration>(cluster->idle_timeout, cluster->heartbeat_period * (cluster->dead_threshold - 1));
-  // A fence for the quorum comes up to two more timeouts after the silence.
-  return {timeout, 3 * timeout};
+  // The last sign of life may be 2 s old. A fence for the quorum comes up to two more timeouts later.
+  return {std::max<Duration>(timeout - 2s, timeout / 2), 3 * timeout};
 }
 
 std::string clock_lag_reason(const CaseResult& result, ClockSpeed pace, const HostLag& lag) {
   const bool failed = result.verdict == Verdict::fail || result.verdict == Verdict::error;
   if (!failed || pace.is_real_time() || result.messages.empty() || has_lasting_lockup(result)) return {};
+  // On a constant clock, a spinning kernel causes lag by itself.
   for (const CaseKernelReport& report : result.kernel_reports)
-    if (cannot_be_caused_by_slow_node(result, report)) return {};
-  for (const Finding& finding : result.messages)
-    if (finding.of_data || (needs_own_proof(finding) && proof_against_host(result, finding, lag).empty()))
+    if (cannot_be_caused_by_slow_node(result, report) ||
+        (pace.is_constant() && is_lockup(report) && report_caused_case_failure(result, report)))
       return {};
+  if (!is_explained_by_lag(result, lag)) return {};
   const std::string proof = proof_against_host(result, result.messages.front(), lag);
   return proof.empty() ? "" : fmt::format("with --clock {}, {}: {}", text_of(pace), proof, result.reason());
 }

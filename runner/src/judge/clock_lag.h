@@ -38,6 +38,9 @@ ExplainingLag lag_to_lose_member(const CaseResult& result);
 /// empty string if the verdict is final.
 std::string clock_lag_reason(const CaseResult& result, ClockSpeed pace, const HostLag& lag);
 
+/// A stall of the host ends. A lockup that is reported again, or after which a wait expires, has not ended.
+bool has_lasting_lockup(const CaseResult& result);
+
 /// Returns true if the case was failed by a kernel report that neither slow nodes nor a lost disk can cause.
 bool has_definite_kernel_bug_report(const CaseResult& result);
 

@@ -79,6 +79,14 @@ TEST(ClockDoubt, ShortLagDoesNotExplainAMissingFence) {
   EXPECT_TRUE(is_retried(fence_after({}), lag_of(15s)));
 }
 
+TEST(ClockDoubt, ExplainedIntervalHidesNoLaterFailure) {
+  CaseResult result = failed_with(
+      {{.text = "late", .kind = FindingKind::interval, .explaining_lag = lag_to_miss_bounds(3s, 0s, 2s)}});
+  EXPECT_TRUE(is_retried(result, lag_of(1s)));
+  result.messages.push_back(fence_after({}).messages[0]);
+  EXPECT_FALSE(is_retried(result, lag_of(1s)));
+}
+
 TEST(ClockDoubt, FailedCheckIsFinal) {
   for (const char* file : {"steps.sh", "mount.cc"})
     EXPECT_EQ(

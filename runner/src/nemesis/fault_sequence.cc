@@ -60,7 +60,7 @@ Finding finding_of(const std::vector<model::Disagreement>& disagreements, TimePo
   Finding finding{
       .text = "model of o2cb: " + first.text, .kind = FindingKind::check, .at = step_began + first.at};
   finding.explaining_lag =
-      first.missed_by > 0s ? ExplainingLag{first.missed_by, first.at}
+      first.missed_by > 0s ? ExplainingLag{first.missed_by, first.at + O2cbTimeouts::heartbeat_period}
                            : lag_to_exhaust(std::max<Duration>(first.at, 2 * O2cbTimeouts::heartbeat_period));
   if (first.subject.node != 0) finding.nodes = {first.subject.node};
   for (size_t i = 1; i < std::min(disagreements.size(), kMaxListedDisagreements); ++i)

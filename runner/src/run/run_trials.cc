@@ -7,6 +7,7 @@
 #include "report/conclusion.h"
 #include "report/console_summary.h"
 #include "report/outcome.h"
+#include "report/run_caveats.h"
 #include "report/run_events.h"
 #include "report/stored_runs.h"
 #include "report/write.h"
@@ -65,6 +66,9 @@ int report_run(EndedRun& run, const Strategy::Conclusion& conclusion, const std:
   if (conclusion.print_summary)
     fmt::print(conclusion.out, "{}",
                console_summary(run.result, run.dir, ::isatty(::fileno(conclusion.out)) == 1));
+  else
+    for (const std::string& line : retry_lines(run.result.cases))
+      fmt::print(stderr, "o2lab: retried {}\n", line);
   fmt::print(conclusion.out, "{}", conclusion.text);
   std::fflush(conclusion.out);
   for (const std::string& line : run.write_errors) fmt::print(stderr, "o2lab: {}\n", line);

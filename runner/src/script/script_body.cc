@@ -103,6 +103,14 @@ void record_missing_programs(CaseRecord& record, const ScriptRun& run, const Scr
   }
 }
 
+double seconds_of_last_step(Lab& lab, const std::optional<Finding>& failure) {
+  const TimePoint end = failure && failure->at ? *failure->at : Clock::now();
+  // The exit trap of the script begins at the failure.
+  const std::vector<Event> steps = lab.events().since(
+      0, [&](const Event& event) { return event.is(event_type::kCaseStep) && event.at < end - 500ms; });
+  return steps.empty() ? 0 : to_seconds(end - steps.back().at);
+}
+
 }  // namespace
 
 void run_script(Lab& lab) {
@@ -150,7 +158,7 @@ void run_script(Lab& lab) {
   if (!failure || failure->kind != FindingKind::setup)
     record_missing_programs(lab.record(), run, monitor, failure.has_value());
   if (const std::optional<int> seconds = run.expired_time_limit())
-    lab.record().add_metric(kHangMetric, *seconds);
+    lab.record().add_metric(kHangMetric, *seconds > 0 ? *seconds : seconds_of_last_step(lab, failure));
   if (failure) record_script_failure(lab.record(), *failure);
   for (const Finding& warning : run.warnings()) lab.record().warn(warning);
 }

@@ -7,6 +7,7 @@
 #include <array>
 
 #include "base/error.h"
+#include "base/timeout_error.h"
 #include "caseapi/trigger_engine.h"
 #include "judge/audits.h"
 #include "nemesis/fault_sequence.h"
@@ -179,7 +180,7 @@ std::string ManualFaults::wait_for_next_trigger(Duration limit) {
     return fault.has_fired();
   });
   if (!fault.has_fired())
-    fail(ErrorKind::timeout, "waited {} for the trigger of {}", human(limit), fault.status());
+    fail_after_waiting(limit, "waited {} for the trigger of {}", human(limit), fault.status());
   const int node = fault.wait(0s);
   lock.lock();
   unawaited_triggers_.remove(fault);

@@ -247,7 +247,10 @@ std::string Worker::reason_to_retry(const CaseResult& result, bool first) {
     return doubt;
   }
   // A set-up that times out may have met a hang of the kernel.
-  return first && result.failure == FailureClass::infra && !is_setup_failure(result) ? result.reason() : "";
+  return first && result.failure == FailureClass::infra && !is_setup_failure(result) &&
+                 !has_lasting_lockup(result)
+             ? result.reason()
+             : "";
 }
 
 void Worker::save_and_shrink_schedule(const RegisteredCase& test_case, const Trial& trial,
