@@ -166,6 +166,8 @@ main() {
 
 build() { # DIR
   require_cache_dir
+  [[ $(realpath -m "$cache") != *[[:space:]:]* ]] ||
+    die 2 "$cache_root: kbuild cannot work in a path with a space or a colon: set XDG_CACHE_HOME to another directory"
   mkdir -p "$cache/work"
   work=$cache/work/$flavour-$source_key
   # Each flavour has its own lock. Flavours share only the unpacked source, which has a separate lock.
