@@ -10,6 +10,7 @@
 #include "base/process.h"
 #include "base/strings.h"
 #include "bugs/kernel_bugs.h"
+#include "disk/debugfs_command.h"
 #include "fuzz/lab_target.h"
 #include "fuzz/model.h"
 #include "fuzz/replay.h"
@@ -103,10 +104,12 @@ class ProgramVolume {
     static const Pattern counts(
         R"(Bitmap Total: (\d+) +Used: (\d+)[\s\S]*Clusters per Group: (\d+) +Bits per Cluster: (\d+))");
     for (int slot = 0; slot < volume_.nodes; ++slot) {
-      const std::string text = run_program({find_program("debugfs.ocfs2"), "-n", "-R",
-                                            fmt::format("stat //extent_alloc:{:04}", slot), disk()},
-                                           Deadline::in_host_time(60s))
-                                   .out;
+      const std::string text =
+          run_program(
+              debugfs_command(disk(),
+                              fmt::format("debugfs.ocfs2 -n -R 'stat //extent_alloc:{:04}' \"$0\"", slot)),
+              Deadline::in_host_time(60s))
+              .out;
       const auto match = counts.find_first(text);
       ASSERT_TRUE(match.has_value()) << text;
       const auto number = [&](size_t group) { return std::stoll(match->groups[group]); };

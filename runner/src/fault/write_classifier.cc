@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/process.h"
 #include "base/strings.h"
+#include "disk/debugfs_command.h"
 #include "net/tcp_segment.h"
 
 namespace o2lab {
@@ -28,8 +29,7 @@ std::vector<DiskArea> read_ocfs2_areas(const fs::path& image, uint64_t offset) {
   constexpr const char* kScript = R"({ echo stats -h
 debugfs.ocfs2 -R 'ls //' "$0" | grep -oE 'journal:[0-9]+|slot_map|heartbeat' | sed 's,^,stat //,'
 } | debugfs.ocfs2 -f /dev/stdin "$0")";
-  const ProgramResult output =
-      run_program({"sh", "-c", kScript, image.native()}, Deadline::in_host_time(60s));
+  const ProgramResult output = run_program(debugfs_command(image, kScript), Deadline::in_host_time(60s));
   std::vector<DiskArea> out;
   unsigned block_bits = 0, cluster_bits = 0, depth = 0;
   std::string write_class;

@@ -12,6 +12,7 @@
 #include "base/paths.h"
 #include "base/process.h"
 #include "base/temporary_dir.h"
+#include "disk/debugfs_command.h"
 #include "judge/case_record.h"
 
 namespace o2lab {
@@ -58,6 +59,13 @@ class AuditFsck : public testing::Test {
   const TemporaryDir dir_{fs::temp_directory_path()};
   SharedDisk disk_;
 };
+
+TEST_F(AuditFsck, DebugfsReadsAnImageInADirectoryWithASpace) {
+  fs::create_directory_symlink(dir_.path(), dir_.path() / "a b");
+  const fs::path image = dir_.path() / "a b" / disk_.path().filename();
+  EXPECT_THAT(run_program(debugfs_command(image, "debugfs.ocfs2 -R 'ls //' \"$0\""), Deadline::in(60s)).out,
+              testing::HasSubstr("journal:0001"));
+}
 
 TEST_F(AuditFsck, FindsDamageAlthoughFsckExitsWithZero) {
   EXPECT_EQ(check_volume(disk_.path()).damage, "");
