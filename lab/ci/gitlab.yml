@@ -3,7 +3,6 @@
 # there, and set O2LAB_URL and O2LAB_REF. The manual is lab/docs/ci.md of o2lab.
 .o2lab:
   image: debian:trixie
-  interruptible: true
   variables:
     O2LAB_URL: https://gitlab.example.org/OWNER/o2lab.git
     O2LAB_REF: COMMIT
@@ -17,8 +16,10 @@
   rules:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
       changes: [fs/ocfs2/**/*, fs/dlm/**/*, fs/gfs2/**/*, fs/jbd2/**/*, fs/configfs/**/*]
+      interruptible: true
       variables: {CONFIGURATIONS: lab/ci/pull-request, FAIL_ON: new, HISTORY_POLICY: pull}
     - if: $CI_PIPELINE_SOURCE == "schedule"
+      interruptible: false # a push to the branch would otherwise cancel the night
       variables: {CONFIGURATIONS: lab/ci/schedule, FAIL_ON: continuing, HISTORY_POLICY: pull-push}
   before_script:
     - apt-get update -q && apt-get install -y -q --no-install-recommends ca-certificates git make zstd
