@@ -16,6 +16,8 @@ namespace {
 
 struct ScenarioEnded {};
 
+constexpr const char* kLostSyncedWrite = "a synced write was lost";
+
 /// Prints the stacks of the recovery threads and of the blocked tasks, for parse_task_stacks().
 constexpr const char* kHangStacksScript = R"(for p in /proc/[0-9]*; do
   read -r pid name state _ <$p/stat || continue
@@ -60,8 +62,9 @@ NodeSet ScenarioCluster::members() {
 
 void ScenarioCluster::end_with(const std::string& cause, const std::string& detail) {
   lab_.hub().check();  // a crash of a node is the better explanation
-  // This failure is not repeated on a slower clock, where the race might end differently.
-  lab_.fail_with_data_corruption(cause + "\n" + detail);
+  lab_.record().fail(FailureClass::expectation, Finding{.text = cause + "\n" + detail,
+                                                        .kind = FindingKind::check,
+                                                        .of_data = cause == kLostSyncedWrite});
   throw ScenarioEnded();
 }
 
@@ -216,8 +219,8 @@ void ScenarioCluster::check_exclusion() {
 void ScenarioCluster::check_log() {
   on(members(), "read the log",
      fmt::format(R"(all=; for f in /mnt/x?; do while read line; do all="$all $line"; done <$f; done
-for line in {}; do case $all in *$line*) ;; *) echo a synced write was lost >&2; exit 1; esac; done)",
-                 fmt::join(log_lines_, " ")));
+for line in {}; do case $all in *$line*) ;; *) echo {} >&2; exit 1; esac; done)",
+                 fmt::join(log_lines_, " "), kLostSyncedWrite));
 }
 
 }  // namespace o2lab
