@@ -53,8 +53,10 @@ XfstestsBaseline parse_xfstests_baseline(const std::string& text, const std::str
           ErrorKind::input,
           "{}:{}: expected CONFIGURATION, TEST and pass, fail, skip or timeout, separated by tabs: use the xfstests.tsv of a run",
           file, number);
-    const XfstestOutcome outcome{static_cast<OutcomeKind>(kind - kOutcomeNames.begin()),
-                                 split_words(fields[3]), fields[4]};
+    XfstestOutcome outcome{static_cast<OutcomeKind>(kind - kOutcomeNames.begin()), split_words(fields[3]),
+                           fields[4]};
+    // Earlier releases wrote this digest for every exit status.
+    std::ranges::replace(outcome.symptoms, std::string("status:e3b0c442"), std::string("status"));
     if (outcome.kind == OutcomeKind::fail && outcome.symptoms.empty())
       fail(ErrorKind::input, "{}:{}: a failure needs its symptoms in the fourth field, such as output", file,
            number);

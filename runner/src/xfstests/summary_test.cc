@@ -72,6 +72,15 @@ TEST(XfstestsBaseline, ExcusesOnlyTheSameFailure) {
   EXPECT_FALSE(is_known(any_output, crashed));
 }
 
+TEST(XfstestsBaseline, ExcusesOnlyTheSameExitStatus) {
+  const XfstestsBaseline baseline = outcomes_of_xfstests({failed("001", "ok\n", 1)});
+  EXPECT_TRUE(is_known(baseline, failed("001", "ok\n", 1)));
+  EXPECT_FALSE(is_known(baseline, failed("001", "ok\n", 139)));
+  const XfstestsBaseline released =
+      parse_xfstests_baseline("o2cb\tgeneric/001\tfail\tstatus:e3b0c442\n", "file");
+  EXPECT_TRUE(is_known(released, failed("001", "ok\n", 2)));
+}
+
 TEST(XfstestsBaseline, MistakesNameTheirLine) {
   for (const char* line : {"o2cb generic/002 pass", "o2cb\tgeneric/002\tfail", "o2cb\tgeneric/001\tskip"})
     EXPECT_THAT(input_error_of([&] {

@@ -134,8 +134,10 @@ std::vector<Finding> xfstest_findings(const XfstestEvidence& evidence) {
     out.push_back(violation_of(kOutputRule,
                                "output mismatch: " + first_difference(*evidence.golden_output, output),
                                differing_lines(*evidence.golden_output, output)));
-  if (evidence.status != 0)
-    out.push_back(violation_of(kStatusRule, fmt::format("exit status {}", evidence.status.value_or(-1)), ""));
+  if (const int status = evidence.status.value_or(-1); status != 0) {
+    out.push_back(violation_of(kStatusRule, fmt::format("exit status {}", status), ""));
+    out.back().seen = fmt::format("{}:{}", kStatusRule.symptom, status);
+  }
   for (const std::string& file : evidence.core_files)
     out.push_back(violation_of(kCoreRule, "a program has dumped core: " + file, ""));
   for (const std::string& error : evidence.mount_errors)

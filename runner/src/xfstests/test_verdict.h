@@ -35,7 +35,7 @@ Finding time_limit_finding(Duration limit, const std::string& output);
 bool only_exceeded_time_limit(const CaseResult& result);
 
 /// Returns the symptoms of a failure, sorted. A symptom is KIND:DIGEST, such as output:5f3a09c1. The digest
-/// covers the text of the finding without its numbers.
+/// covers the text of the finding without its numbers. An exit status has its value instead, as in status:1.
 std::vector<std::string> xfstest_symptoms(const CaseResult& result);
 
 }  // namespace o2lab
