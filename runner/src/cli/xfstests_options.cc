@@ -107,6 +107,10 @@ void XfstestsOptions::register_cases(CaseChoice& choice, const RunOptions& run,
   filter_.seed = run.seed;
   const std::vector<Xfstest> tests = select_xfstests(dir, file_systems, filter_);
   const Duration limit = take_time_limit(settings);
+  const auto is_named = [&](const Xfstest& test) {
+    return std::ranges::any_of(filter_.names,
+                               [&](const std::string& name) { return name.ends_with(test.name); });
+  };
 
   staging_ = std::make_unique<TemporaryDir>(cache_dir() / "suites");
   const std::string hash = pack_xfstests(dir, staging_->path());
@@ -118,7 +122,8 @@ void XfstestsOptions::register_cases(CaseChoice& choice, const RunOptions& run,
     write_file(topology, xfstests_topology_text(*configuration));
     for (const Xfstest& test : tests)
       if (test.name.starts_with("generic/") || test.name.starts_with(configuration->file_system + "/"))
-        choice.patterns.push_back(register_xfstest(dir, test, *configuration, topology, limit));
+        choice.patterns.push_back(
+            register_xfstest(dir, test, *configuration, topology, limit, is_named(test)));
   }
   if (choice.patterns.size() > 1) choice.patterns = {std::string(kXfstestsSuite) + ".*"};
   choice.selection = "all";

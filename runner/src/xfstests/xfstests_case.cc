@@ -3,7 +3,9 @@
 
 #include <algorithm>
 
+#include "base/paths.h"
 #include "base/strings.h"
+#include "bugs/kernel_bugs.h"
 #include "caseapi/case_stacks.h"
 #include "caseapi/lab.h"
 #include "cluster/suite_disk.h"
@@ -11,6 +13,7 @@
 #include "judge/case_skip.h"
 #include "judge/preallocation.h"
 #include "xfstests/node_scripts.h"
+#include "xfstests/shipped_baseline.h"
 #include "xfstests/test_verdict.h"
 
 namespace o2lab {
@@ -200,6 +203,14 @@ void run_xfstest(Lab& lab) {
   if (record.failed()) run.save_files(evidence.output);
 }
 
+void run_xfstest_unless_known_to_hang(Lab& lab) {
+  const ShippedXfstestsBaselines shipped(repository_root());
+  for (const std::string& id : shipped.bugs_that_hang(split_xfstest_name(lab.spec().name)))
+    if (avoid_known_bug(lab, id))
+      throw CaseNotApplicable(fmt::format("hangs with the known bug {}: name the test to run it", id));
+  run_xfstest(lab);
+}
+
 /// Returns the title from the comment at the top of a test, which follows the line with its number.
 std::string title_of_xfstest(const std::string& source, const std::string& name) {
   const std::string number = fs::path(name).filename();
@@ -222,7 +233,7 @@ XfstestName split_xfstest_name(const std::string& name) {
 
 std::string register_xfstest(const fs::path& dir, const Xfstest& test,
                              const XfstestsConfiguration& configuration, const fs::path& topology,
-                             Duration limit) {
+                             Duration limit, bool is_named) {
   accept_preallocation_past_eof();
   CaseSpec spec;
   spec.suite = kXfstestsSuite;
@@ -243,7 +254,7 @@ std::string register_xfstest(const fs::path& dir, const Xfstest& test,
     spec.requirements.modules = {"dm_delay",     "dm_flakey", "dm_log_writes", "dm_snapshot",
                                  "dm_thin_pool", "dm_zero",   "scsi_debug"};
   std::string full_name = spec.suite + "." + spec.name;
-  register_case(std::move(spec), run_xfstest, {});
+  register_case(std::move(spec), is_named ? run_xfstest : run_xfstest_unless_known_to_hang, {});
   return full_name;
 }
 

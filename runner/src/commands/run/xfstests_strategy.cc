@@ -6,7 +6,8 @@
 #include <algorithm>
 
 #include "base/user_text.h"
-#include "kernel/builds.h"
+#include "bugs/kernel_bugs.h"
+#include "xfstests/shipped_baseline.h"
 #include "xfstests/summary.h"
 
 namespace o2lab {
@@ -28,9 +29,16 @@ std::optional<std::string> NamedBaseline::known_failure(const CaseResult& result
 NamedBaseline load_xfstests_baseline(const RunArguments& options) {
   const std::string& given = options.xfstests_baseline;
   if (!given.empty()) return {given, parse_xfstests_baseline(read_user_text_file(given), given)};
-  const bool is_patched = has_patches(load_kernel(options.run.repository, options.run.flavour));
-  const std::string name = fmt::format("cases/suites/xfstests-{}.tsv", is_patched ? "patched" : "unpatched");
-  return {name, parse_xfstests_baseline(read_user_text_file(options.run.repository / name), name)};
+  const fs::path& repository = options.run.repository;
+  const KernelBugs bugs = bugs_of_kernel(load_kernel(repository, options.run.flavour), repository);
+  std::set<std::string> ids;
+  for (const Bug& bug : bugs.possible) ids.insert(bug.id);
+  const ShippedXfstestsBaselines shipped(repository);
+  const XfstestsBaseline outcomes = shipped.for_kernel_with(ids);
+  if (outcomes == shipped.patched()) return {kPatchedXfstestsBaseline, outcomes};
+  return {
+      fmt::format("{}{}", kUnpatchedXfstestsBaseline, bugs.fixed.empty() ? "" : ", without the fixed bugs"),
+      outcomes};
 }
 
 XfstestsStrategy::XfstestsStrategy(const RunArguments& options, const ExpectedFailures& expected,

@@ -18,7 +18,7 @@ struct NamedBaseline {
   std::optional<std::string> known_failure(const CaseResult& result) const;
 };
 
-/// Reads the file of --baseline, or else the shipped baseline for a patched or an unpatched kernel.
+/// Reads the file of --baseline, or else the shipped baseline that fits the kernel's fixes.
 NamedBaseline load_xfstests_baseline(const RunArguments& options);
 
 class XfstestsStrategy : public RunStrategy {
