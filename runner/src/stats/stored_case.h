@@ -51,9 +51,10 @@ struct FirstSeenKernelReport {
 struct StoredFinding {
   FindingId id;
   std::string summary = {};
-  bool of_data = false;  ///< data is lost or damaged
+  bool of_data = false;         ///< data is lost or damaged
+  bool is_line_unique = false;  ///< no other line of its source file has the same text
 };
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(StoredFinding, id, summary, of_data)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(StoredFinding, id, summary, of_data, is_line_unique)
 /// Returns at least one finding for the verdict fail, the most severe first, and none for any other verdict.
 std::vector<StoredFinding> findings_to_store(const CaseResult& result);
 
