@@ -8,6 +8,7 @@
 #include <span>
 
 #include "judge/bug_effects.h"
+#include "stats/moved_finding.h"
 #include "stats/rate_change.h"
 
 namespace o2lab {
@@ -35,7 +36,8 @@ std::vector<StoredFinding> findings_or_reason_of(const StoredCase& result) {
 /// `origin` is the result that `finding` comes from.
 bool has_stored_finding(const StoredCase& result, const StoredFinding& finding, const StoredCase& origin) {
   if (!lacks_findings(result) && !lacks_findings(origin))
-    return std::ranges::count(result.findings, finding.id, &StoredFinding::id) > 0;
+    return std::ranges::any_of(result.findings,
+                               [&](const StoredFinding& one) { return is_same_finding(one, finding); });
   return result.failed() && result.failure_class == origin.failure_class &&
          (!may_be_lost_data(finding) || mask_numbers(result.reason) == mask_numbers(origin.reason));
 }

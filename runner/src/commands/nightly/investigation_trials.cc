@@ -12,6 +12,7 @@
 #include "commands/nightly/night_items.h"
 #include "kernel/kernel_ref.h"
 #include "kernel/source_commit.h"
+#include "stats/moved_finding.h"
 
 namespace o2lab {
 
@@ -84,7 +85,8 @@ char InvestigationTrials::judge(const CaseResult& result) const {
   const std::vector<StoredFinding> findings = findings_to_store(result);
   // A known bug counts although the run excuses it, because the commit that has lost its fix is wanted.
   if (shows_known_bug(result.known_bugs, one.bug) ||
-      std::ranges::count(findings, one.finding.id, &StoredFinding::id) > 0)
+      std::ranges::any_of(findings,
+                          [&](const StoredFinding& found) { return is_same_finding(one.finding, found); }))
     return kTrialBad;
   const bool has_only_older = std::ranges::all_of(findings, [&](const StoredFinding& finding) {
     return std::ranges::count(one.older_findings, finding.id) > 0;

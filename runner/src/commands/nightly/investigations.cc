@@ -11,6 +11,7 @@
 #include "commands/nightly/night_cases.h"
 #include "commands/nightly/night_matrix.h"
 #include "report/json.h"
+#include "stats/moved_finding.h"
 
 namespace o2lab {
 
@@ -58,7 +59,12 @@ Investigation investigation_of(const Night& night, const Configuration& row,
                                                      : fs::path(night.name()) / row.name / "base-kernels";
   for (const StoredCase& earlier : comparison.earlier)
     if (earlier.run_id == good_run->id && key_of(earlier) == failed.key)
-      for (const StoredFinding& finding : earlier.findings) out.older_findings.push_back(finding.id);
+      for (const StoredFinding& finding : earlier.findings) {
+        const auto now = std::ranges::find_if(failed.findings, [&](const FindingStanding& one) {
+          return is_same_finding(finding, one.finding);
+        });
+        out.older_findings.push_back(now == failed.findings.end() ? finding.id : now->finding.id);
+      }
   return out;
 }
 

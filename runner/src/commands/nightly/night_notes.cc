@@ -9,6 +9,7 @@
 #include "commands/nightly/night_accelerators.h"
 #include "commands/nightly/nightly_report_html.h"
 #include "commands/nightly/nightly_report_text.h"
+#include "stats/moved_finding.h"
 
 namespace o2lab {
 
@@ -169,7 +170,7 @@ class ConfigurationNotes {
       const auto search =
           std::find_if(investigations.rbegin(), investigations.rend(), [&](const Investigation& other) {
             return other.row.name == row_.name && other.item == name &&
-                   other.finding.id == standing.finding.id && other.bug == standing.bug;
+                   is_same_finding(other.finding, standing.finding) && other.bug == standing.bug;
           });
       const bool has_search = search != investigations.rend();
       // A case with random steps meets a known bug only now and then.
