@@ -1,16 +1,24 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "commands/nightly/kernel_tree.h"
 
+#include <fmt/ranges.h>
+
 #include "base/error.h"
 #include "base/process.h"
 #include "base/sha256.h"
 #include "base/strings.h"
+#include "base/valid_text.h"
 
 namespace o2lab {
 
 namespace {
 
 constexpr const char* kOwnTreeMarker = ".git/o2lab-nightly";
+
+/// The cause may follow a warning, and the remedy is often in the last line.
+std::string git_message_as_line(const std::string& message) {
+  return to_truncated_line(fmt::format("{}", fmt::join(split_words(message), " ")), 600);
+}
 
 }  // namespace
 
@@ -36,11 +44,17 @@ KernelTree::KernelTree(Night& night, const Configuration& row) : night_(night), 
 
 std::vector<std::string> KernelTree::query(const std::vector<std::string>& arguments) const {
   // git would search the parent directories, and find the checkout of o2lab.
-  if (source_.empty() || !fs::exists(source_ / ".git")) return {};
+  if (source_.empty() || !fs::exists(source_ / (is_fetched() ? ".git/objects" : ".git"))) return {};
+  // A warning must not become a part of the result.
+  constexpr const char* kShowErrorsOnFailure =
+      R"({ errors=$(git "$@" 2>&1 >&3); } 3>&1 || { code=$?; printf %s "$errors"; exit $code; })";
   const ProgramResult result = run_program(
-      concatenated({{"sh", "-c", "exec git \"$@\" 2>/dev/null", "git", "--no-optional-locks", "-C", source_},
-                    arguments}),
+      concatenated(
+          {{"sh", "-c", kShowErrorsOnFailure, "git", "--no-optional-locks", "-C", source_}, arguments}),
       Deadline::in_host_time(10min));
+  if (!result.status.ok() && result.status.code != 1)
+    fail(ErrorKind::environment, "{}: git: {}", source_.native(),
+         result.out.empty() ? result.status.text() : git_message_as_line(result.out));
   return split_lines(result.status.ok() ? result.out : "");
 }
 
@@ -53,15 +67,16 @@ void KernelTree::change(const char* purpose, const std::vector<std::string>& arg
                              arguments}),
        .env = {{"GIT_TERMINAL_PROMPT", "0"}},
        .log = log});
-  if (result.code != 0)
-    fail(ErrorKind::environment, "cannot {}: {}", purpose,
-         concatenated({lines_of_file(log), {result.error}}).front());
+  if (result.code == 0) return;
+  const std::string message = git_message_as_line(read_file_or_empty(log));
+  fail(ErrorKind::environment, "cannot {}: {}", purpose, message.empty() ? result.error : message);
 }
 
 void KernelTree::initialize() {
   write_lines(dir_ / kOwnTreeMarker, {});
   // A git process that was killed leaves these behind. The lock of the night shows that none is running.
-  for (const fs::path& lock : entries_matching(dir_ / ".git", "*.lock")) fs::remove(lock);
+  for (const char* part : {".git", ".git/refs"})
+    for (const fs::path& lock : entries_matching(dir_ / part, "*.lock")) fs::remove(lock);
   change("create a git tree", {"init", "-q"});
   if (is_fetched()) return;
   for (const std::string& common : query({"rev-parse", "--path-format=absolute", "--git-common-dir"})) {
@@ -75,7 +90,8 @@ std::string KernelTree::fetch(const std::string& revision, const std::string& re
   const TaskLock lock = night_.children.lock(NightResource::git);
   initialize();
   // git offers the server only the commits that a ref names. Earlier releases have left none.
-  query({"update-ref", "refs/checked-out", "HEAD"});
+  for (const std::string& head : query({"rev-parse", "-q", "--verify", "HEAD"}))
+    query({"update-ref", "refs/checked-out", head});
   const std::vector<std::string> list_roots{"rev-list", "--max-parents=0", "--all"},
       roots = query(list_roots);
   const std::vector<std::string> rest{"-q", "--no-tags", "--update-shallow",
@@ -107,6 +123,18 @@ std::string KernelTree::resolve(const std::string& revision) {
   return is_fetched() ? fetch(revision, fmt::format("refs/nights/{}-{:.8}", compact_utc_time(Clock::now()),
                                                     sha256_of(revision)))
                       : "";
+}
+
+std::string KernelTree::merge_base_with(const std::string& commit) const {
+  const std::vector<std::string> found = query({"merge-base", commit, "HEAD"});
+  return found.empty() ? "" : found.front();
+}
+
+std::string KernelTree::access_error() const try {
+  query({"status", "--porcelain", "--untracked-files=no"});
+  return "";
+} catch (const Error& error) {
+  return error.what();
 }
 
 void KernelTree::check_out(const std::string& commit) {

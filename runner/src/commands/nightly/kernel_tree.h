@@ -21,6 +21,11 @@ class KernelTree : public CommitGraph {
   /// Returns the hash of a revision of the tested tree, which is fetched if necessary; empty if there is
   /// none.
   std::string resolve(const std::string& revision);
+  /// Returns the commit at which the tested tree has forked from `commit`; empty if the tree lacks that
+  /// history.
+  std::string merge_base_with(const std::string& commit) const;
+  /// Returns the message of git if it refuses the tested tree, for example because another user owns it.
+  std::string access_error() const;
   void check_out(const std::string& commit);
   std::vector<std::string> changed_files(const std::string& base);
 
@@ -32,7 +37,8 @@ class KernelTree : public CommitGraph {
   void initialize();
   std::string fetch(const std::string& revision, const std::string& ref);
   void change(const char* purpose, const std::vector<std::string>& arguments);
-  /// Returns the lines that git prints; none if it fails.
+  /// Returns the lines that git prints. Returns none for the exit code 1, which means "not found", and
+  /// if the source is not a git tree.
   std::vector<std::string> query(const std::vector<std::string>& arguments) const;
 
   Night& night_;

@@ -151,7 +151,8 @@ ChildResult build_in_root(Night& night, const Configuration& row, const fs::path
 
 ChildResult build_configuration(Night& night, const Configuration& row) {
   const fs::path dir = night.dir_of(row), root = night.root_of(row), log = dir / "build.log";
-  for (const char* file : {"build.log", "built", "problem", "compile-error", "uses-recorded-version"})
+  for (const char* file :
+       {"build.log", "built", "problem", "compile-error", "git-error", "uses-recorded-version"})
     fs::remove(dir / file);
   const std::vector<std::string> cases =
       row.kind == kCasesKind ? planned_items(night, row) : std::vector<std::string>();
@@ -161,6 +162,9 @@ ChildResult build_configuration(Night& night, const Configuration& row) {
     write_lines(dir / "uses-recorded-version", {result.error});
     result = build_in_root(night, row, root, cases, log);
   }
+  KernelTree tree(night, row);
+  const std::string git_error = tree.access_error();
+  if (!git_error.empty()) write_lines(dir / "git-error", {git_error});
   if (result.code == 0) {
     if (!night.base().empty() && !cases.empty()) build_base(night, row, cases);
     record_build(night, row);
@@ -168,7 +172,7 @@ ChildResult build_configuration(Night& night, const Configuration& row) {
   }
   fs::remove(dir / "uses-recorded-version");
   if (result.is_compile_error)
-    write_lines(dir / "compile-error", {result.error, KernelTree(night, row).resolve("HEAD")});
+    write_lines(dir / "compile-error", {result.error, git_error.empty() ? tree.resolve("HEAD") : ""});
   else if (night.children.has_time())
     write_lines(dir / "problem", {fmt::format("{} (log: {})", result.error, log.native())});
   return result;

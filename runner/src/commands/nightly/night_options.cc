@@ -86,7 +86,7 @@ std::optional<NightOptions> parse_night_options(Args& args) {
   add("--git", "URL[#BRANCH]", "KERNEL_GIT", out.git, "",
       "Fetch this kernel tree and test it, instead of KERNEL_SRC or Debian's newest kernel");
   add("--base", "COMMIT", "KERNEL_BASE", out.base, "",
-      "Judge the tree against this commit instead of earlier nights, in the configurations that the changed paths concern");
+      "Judge the tree against its merge base with this commit instead of earlier nights, in the configurations that the changed paths concern");
   add("--table", "FILE", "CONFIGURATIONS", out.table, "",
       "Table of configurations, instead of lab/nightly/configurations");
   add("--only", "NAME,…", "ONLY", only, "", "Run only these configurations");

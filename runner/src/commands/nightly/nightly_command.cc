@@ -141,6 +141,12 @@ class NightActions {
       if (base.empty() || contains(table.front().kernel(), "/"))
         fail(ErrorKind::input,
              "--base {}: no such commit: give a git tree that has it as KERNEL_SRC or --git", options_.base);
+      // A CI job fetches only the two commits, and gets the right base from its server.
+      if (const std::string fork = tree.merge_base_with(base); !fork.empty())
+        base = fork;
+      else
+        fmt::print("== --base {}: the tree has no merge base, so that commit itself is the base\n",
+                   options_.base);
       table = rows_concerned_by(table, tree.changed_files(base));
       if (table.empty())
         fail(ErrorKind::input, "--base: every configuration has its own KERNEL_SRC: use another table");
