@@ -7,18 +7,49 @@
 
 #include "kernel/source_commit.h"
 #include "stats/noisy_bisect.h"
+#include "stats/statistics.h"
 
 namespace o2lab {
 
 namespace {
 
 constexpr int kMaxInconclusiveTrials = 3;
-constexpr size_t kMaxTrialsOfSearch = 300;
+constexpr size_t kMaxTrialsOfSearch = 600;
+/// The test is repeated after each trial and for each suspect, so its level is far below the promised 1 %.
+constexpr double kConfirmationLevel = 0.0003;
+
+using TrialTally = NoisyBisect::Tally;
 
 bool is_untestable(const CulpritSearch& search, const std::string& kernel) {
   const int verdicts = search.count(kernel, kTrialGood) + search.count(kernel, kTrialBad);
   return search.count(kernel, kTrialUnbuildable) > 0 ||
          search.count(kernel, kTrialInconclusive) >= kMaxInconclusiveTrials * (verdicts + 1);
+}
+
+TrialTally reruns_on(const CulpritSearch& search, const std::string& kernel) {
+  const int64_t passed = search.count(kernel, kTrialGood), failed = search.count(kernel, kTrialBad);
+  // A compiler gives the same result each time.
+  constexpr int64_t kWeightOfBuild = 20;
+  if (search.is_for_build) return {kWeightOfBuild * passed, kWeightOfBuild * failed};
+  // The failure that has started the search would make a rare finding look frequent.
+  return {passed, kernel == kBadEnd ? failed - 1 : failed};
+}
+
+/// Returns the next trial, until `after` has failed significantly more often than `before`. `failing` has the
+/// trials of `after`, and may include those of later commits.
+std::optional<SearchStep> confirm_difference(const CulpritSearch& search, const std::string& before,
+                                             const std::string& after, const TrialTally& failing) {
+  if (search.is_for_build || is_untestable(search, before)) return std::nullopt;
+  const TrialTally passing = reruns_on(search, before);
+  const int64_t runs_before = passing.passed + passing.failed, runs_after = failing.passed + failing.failed;
+  if (passing.failed * runs_after < failing.failed * runs_before &&
+      fisher_exact_p_value(passing.failed, runs_before, failing.failed, runs_after) <= kConfirmationLevel)
+    return std::nullopt;
+  return SearchStep{runs_before <= runs_after ? before : after};
+}
+
+std::optional<SearchStep> confirm_good_end(const CulpritSearch& search) {
+  return confirm_difference(search, kGoodEnd, kBadEnd, reruns_on(search, kBadEnd));
 }
 
 /// Returns nothing if the reruns show that the two kernels differ.
@@ -64,59 +95,116 @@ SearchStep compare_sources(const CulpritSearch& search) {
   if (changes.empty())
     changes.emplace_back("files of the source, the patches or the configuration have changed");
   SearchStep out{.remark = fmt::format("{}", fmt::join(changes, "; "))};
-  if (is_same_source && added.size() + removed.size() == 1 && search.count(kGoodEnd, kTrialGood) > 0)
+  if (is_same_source && added.size() + removed.size() == 1 && search.count(kGoodEnd, kTrialGood) > 0 &&
+      !is_untestable(search, kGoodEnd)) {
+    if (std::optional<SearchStep> step = confirm_good_end(search)) return *step;
     out.culprit = added.empty() ? "the removal of patch " + removed.front() : "patch " + added.front();
+  }
   out.needs_patch_bisection = is_same_source && out.culprit.empty() && removed.empty() && !bad.series.empty();
   return out;
 }
 
-/// Returns nothing if the chain has no commit at which the failure begins.
-std::optional<SearchStep> bisect_chain(const CulpritSearch& search, const std::vector<std::string>& chain,
-                                       CommitGraph& commits, const std::vector<std::string>& suspects) {
-  if (chain.size() < 2) return std::nullopt;
-  const auto kernel_at = [&](size_t step) {
-    return chain[step] == search.bad.commit ? kBadEnd : chain[step];
-  };
-  const auto is_tried = [&](size_t step) { return search.trials.contains(kernel_at(step)); };
-  const int max_passes = 3 + 3 * search.count(kBadEnd, kTrialGood);
-  NoisyBisect bisection(
-      {.last = chain.size() - 1, .background_rate = search.usual_rate, .max_passes = max_passes});
-  // A compiler gives the same result each time.
-  const int weight = search.is_for_build ? 20 : 1;
-  for (size_t step = 0; step < chain.size(); ++step) {
-    for (const char result : {kTrialGood, kTrialBad})
-      for (int left = weight * search.count(kernel_at(step), result); left > 0; --left)
-        bisection.add_trial(step, result == kTrialBad);
-    if (is_untestable(search, kernel_at(step))) bisection.mark_untestable(step);
+/// Bisects a chain of first parents, and then the branches of a merge at which the failure begins.
+class CommitBisection {
+ public:
+  using Chain = std::vector<std::string>;
+
+  CommitBisection(const CulpritSearch& search, CommitGraph& commits, const std::vector<std::string>& suspects)
+      : search_(search),
+        commits_(commits),
+        suspects_(suspects),
+        copies_(commits.rebased_copies(search.good.commit, search.bad.commit)) {}
+
+  /// `failing` has the trials of the chain's last commit and its descendants. Returns nothing if no commit is
+  /// good.
+  std::optional<SearchStep> next_step(const Chain& chain, const TrialTally& failing, bool is_branch = false) {
+    // A rebased series may introduce and fix the same finding, so only its end is expected to be good.
+    for (size_t start = chain.size() - 1; start-- > 0;) {
+      if (start > 0 && (!copies_.contains(chain[start]) || copies_.contains(chain[start + 1]))) continue;
+      if (start > 0 && !search_.trials.contains(chain[start])) return SearchStep{chain[start]};
+      if (std::optional<SearchStep> step =
+              bisect({chain.begin() + static_cast<ptrdiff_t>(start), chain.end()}, failing, is_branch))
+        return step;
+    }
+    return std::nullopt;
   }
-  constexpr double kCostOfBuild = 3;
-  const auto cost = [&](size_t step) {
-    return is_tried(step) || std::ranges::count(suspects, chain[step]) > 0 ? 1 : kCostOfBuild;
-  };
-  if (const std::optional<size_t> step = bisection.next_step_to_test(cost))
-    return SearchStep{kernel_at(*step)};
-  const NoisyBisect::Answer answer = bisection.final_result();
-  if (answer.found != NoisyBisect::Found::culprit) return std::nullopt;
-  const std::string& commit = chain[answer.first_bad];
-  // The kernel of the night may differ from those of the bisection in more than the commit.
-  if (commit == search.bad.commit && !search.is_for_build && search.count(commit, kTrialBad) == 0) {
-    if (!is_untestable(search, commit) && search.count(commit, kTrialGood) < max_passes)
-      return SearchStep{commit};
-    return SearchStep{
-        .remark =
-            "a new build of the same commit does not have the finding: untracked files or other patches may be the cause"};
+
+ private:
+  std::string kernel_of(const std::string& commit) const {
+    return commit == search_.bad.commit ? kBadEnd : commit;
   }
-  if (const size_t count = answer.first_bad - answer.last_good; count > 1)
-    return SearchStep{.culprit = fmt::format("one of the {} commits {:.12}..{:.12}", count,
-                                             chain[answer.last_good], commit),
-                      .remark = "the commits before " + commits.title_of(commit) + " cannot be tested"};
-  const std::vector<std::string> parents = commits.parents_of(commit);
-  for (size_t i = 1; i < parents.size(); ++i)
-    if (std::optional<SearchStep> step =
-            bisect_chain(search, commits.first_parent_chain(parents[0], parents[i]), commits, suspects))
-      return step;
-  return SearchStep{.culprit = "commit " + commits.title_of(commit)};
-}
+
+  NoisyBisect replay_trials(const Chain& chain, const TrialTally& failing) const {
+    NoisyBisect out({.last = chain.size() - 1, .background_rate = search_.usual_rate});
+    for (size_t step = 0; step < chain.size(); ++step) {
+      const TrialTally tally = step + 1 == chain.size() ? failing : reruns_on(search_, chain[step]);
+      for (int64_t i = 0; i < tally.failed + tally.passed; ++i) out.add_trial(step, i < tally.failed);
+      if (is_untestable(search_, kernel_of(chain[step]))) out.mark_untestable(step);
+    }
+    return out;
+  }
+
+  /// The chain of a branch ends with its merge. The result is an empty step if the whole branch is good.
+  std::optional<SearchStep> bisect(const Chain& chain, const TrialTally& of_last, bool is_branch) {
+    const NoisyBisect bisection = replay_trials(chain, of_last);
+    constexpr double kCostOfBuild = 3;
+    const auto cost = [&](size_t step) {
+      const bool is_built =
+          search_.trials.contains(kernel_of(chain[step])) || std::ranges::count(suspects_, chain[step]) > 0;
+      return is_built ? 1 : kCostOfBuild;
+    };
+    if (const std::optional<size_t> step = bisection.next_step_to_test(cost))
+      return SearchStep{kernel_of(chain[*step])};
+    const NoisyBisect::Answer answer = bisection.final_result();
+    if (answer.found != NoisyBisect::Found::culprit) return std::nullopt;
+    const std::string &parent = chain[answer.last_good], &commit = chain[answer.first_bad];
+    const TrialTally failing = bisection.trial_counts_from_step_on(answer.first_bad);
+    const size_t count = answer.first_bad - answer.last_good;
+    const bool is_end_of_branch = is_branch && commit == chain.back();
+    std::string remark;
+    const Chain parents = count > 1 || is_end_of_branch ? Chain() : commits_.parents_of(commit);
+    for (size_t i = 1; i < parents.size(); ++i) {
+      if (!search_.trials.contains(parents[i])) return SearchStep{parents[i]};
+      Chain branch = commits_.first_parent_chain(parents[0], parents[i]);
+      branch.push_back(commit);
+      std::optional<SearchStep> step =
+          is_untestable(search_, parents[i]) ? std::nullopt : next_step(branch, failing, true);
+      if (!step)
+        remark = "no commit of the merged branch is known to be good";
+      else if (!step->kernel.empty() || !step->culprit.empty() || !step->remark.empty())
+        return step;
+    }
+    if (std::optional<SearchStep> step = confirm(parent, commit, failing)) return step;
+    if (count > 1)
+      return SearchStep{.culprit = fmt::format("one of the {} commits {:.12}..{:.12}", count, parent, commit),
+                        .remark = "the commits before " + commits_.title_of(commit) + " cannot be tested"};
+    if (is_end_of_branch) return SearchStep();
+    if (copies_.contains(commit))
+      remark =
+          "the last good kernel has this commit too: the rebase has changed its effect, or has dropped a fix";
+    return SearchStep{.culprit = "commit " + commits_.title_of(commit), .remark = remark};
+  }
+
+  /// Returns nothing if the trials show that `commit` has the finding, and that `parent` does not.
+  std::optional<SearchStep> confirm(const std::string& parent, const std::string& commit,
+                                    const TrialTally& failing) const {
+    // The kernel of the night may differ from those of the bisection in more than the commit.
+    if (commit == search_.bad.commit && !search_.is_for_build && search_.count(commit, kTrialBad) == 0)
+      return confirm_difference(search_, commit, kBadEnd, failing)
+          .value_or(SearchStep{
+              .remark =
+                  "a new build of the same commit does not have the finding: untracked files or other patches may be the cause"});
+    // A flaky case also fails on a good commit, so the failures of later commits prove nothing.
+    const std::string kernel = kernel_of(commit);
+    return confirm_difference(search_, parent, kernel,
+                              search_.usual_rate > 0 ? reruns_on(search_, kernel) : failing);
+  }
+
+  const CulpritSearch& search_;
+  CommitGraph& commits_;
+  const std::vector<std::string>& suspects_;
+  const std::set<std::string> copies_;
+};
 
 }  // namespace
 
@@ -140,7 +228,10 @@ SearchStep next_search_step(const CulpritSearch& search, CommitGraph& commits,
   const std::vector<std::string> chain = commits.first_parent_chain(good, bad);
   if (chain.size() < 2)
     return {.remark = fmt::format("no git tree here has commits in {:.12}..{:.12}", good, bad)};
-  if (std::optional<SearchStep> step = bisect_chain(search, chain, commits, suspects)) return *step;
+  if (std::optional<SearchStep> step =
+          CommitBisection(search, commits, suspects).next_step(chain, reruns_on(search, kBadEnd)))
+    return *step;
+  if (std::optional<SearchStep> step = confirm_good_end(search)) return *step;
   return {
       .remark = fmt::format(
           "no commit since {} is good: a rebase has dropped a fix, or the patches or the compiler have changed",

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -17,6 +18,8 @@ class CommitGraph {
   /// Returns the first parents of `bad` that `good` does not contain, oldest first, after the parent of the
   /// oldest. Returns nothing if a commit is unknown.
   virtual std::vector<std::string> first_parent_chain(const std::string& good, const std::string& bad) = 0;
+  /// Returns the commits of `bad` that a rebase has copied from commits of `good`.
+  virtual std::set<std::string> rebased_copies(const std::string& good, const std::string& bad) = 0;
   virtual std::vector<std::string> parents_of(const std::string& commit) = 0;
   /// Returns the short hash and the subject.
   virtual std::string title_of(const std::string& commit) = 0;

@@ -9,7 +9,7 @@ namespace o2lab::culprit_search_test {
 
 using testing::HasSubstr;
 
-/// The commits are the letters a to q, each the parent of the next.
+/// The commits are the letters a to q, each the parent of the next. `merge_` also merges the commits A to Q.
 class SearchForCulprit : public testing::Test, protected CommitGraph {
  protected:
   SearchForCulprit() {
@@ -28,13 +28,27 @@ class SearchForCulprit : public testing::Test, protected CommitGraph {
   }
   std::vector<std::string> first_parent_chain(const std::string& good, const std::string& bad) override {
     std::vector<std::string> out;
-    for (char commit = good[0]; commit <= bad[0]; ++commit) out.emplace_back(1, commit);
+    for (char commit = bad == "Q" ? 'A' : good[0]; commit <= bad[0]; ++commit) out.emplace_back(1, commit);
     return out;
   }
-  std::vector<std::string> parents_of(const std::string&) override { return {}; }
+  std::vector<std::string> parents_of(const std::string& commit) override {
+    std::vector<std::string> out{std::string(1, static_cast<char>(commit[0] - 1))};
+    if (commit == merge_) out.emplace_back("Q");
+    return out;
+  }
+  std::set<std::string> rebased_copies(const std::string&, const std::string&) override { return copies_; }
   std::string title_of(const std::string& commit) override { return commit; }
 
+  SearchStep run_with_bad(const std::string& commits, unsigned percent = 100) {
+    return run([&](char commit) {
+      return commits.find(commit) != std::string::npos && random_() % 100 < percent ? kTrialBad : kTrialGood;
+    });
+  }
+
   CulpritSearch search_;
+  std::string merge_;
+  std::set<std::string> copies_;
+  std::mt19937 random_{1};
 };
 
 TEST_F(SearchForCulprit, FindsEachCommit) {
@@ -58,17 +72,36 @@ TEST_F(SearchForCulprit, NamesARangeNextToACommitThatDoesNotBuild) {
 }
 
 TEST_F(SearchForCulprit, RarelyBlamesTheWrongCommitForARace) {
-  std::mt19937 random(1);
-  std::map<std::string, int> culprits, for_old_race;
-  for (int i = 0; i < 100; ++i) {
-    ++culprits[run([&](char commit) {
-                 return commit >= 'h' && random() % 2 == 0 ? kTrialBad : kTrialGood;
-               }).culprit];
-    ++for_old_race[run([&](char) { return random() % 2 == 0 ? kTrialBad : kTrialGood; }).culprit];
+  constexpr int kSearches = 200;
+  std::map<std::string, int> plain, old_race, merged;
+  for (int i = 0; i < kSearches; ++i) {
+    merge_.clear();
+    ++plain[run_with_bad("mnopq", 25).culprit];
+    ++old_race[run_with_bad("abcdefghijklmnopq", 25).culprit];
+    merge_ = "m";
+    ++merged[run_with_bad("OPQmnopq", 25).culprit];
   }
-  EXPECT_GE(culprits["commit h"], 90);
-  EXPECT_GE(culprits["commit h"] + culprits[""], 97);
-  EXPECT_GE(for_old_race[""], 97);
+  EXPECT_GE(plain["commit m"], kSearches * 6 / 10);
+  EXPECT_GE(merged["commit O"], kSearches * 6 / 10);
+  EXPECT_GE(plain["commit m"] + plain[""], kSearches - 1);
+  EXPECT_GE(merged["commit O"] + merged[""], kSearches - 1);
+  EXPECT_GE(old_race[""], kSearches - 1);
+}
+
+TEST_F(SearchForCulprit, ConfirmsAMergeAgainstBothParents) {
+  merge_ = "m";
+  EXPECT_EQ(run_with_bad("mnopq").culprit, "commit m");
+  for (const char* parent : {"l", "Q"}) EXPECT_GE(search_.count(parent, kTrialGood), 5) << parent;
+  EXPECT_THAT(run_with_bad("ABCDEFGHIJKLMNOPQmnopq").remark, HasSubstr("merged branch"));
+}
+
+TEST_F(SearchForCulprit, StartsAtTheEndOfARebasedSeries) {
+  copies_ = {"d", "e", "f", "g", "h", "i", "j", "k", "n", "o"};
+  EXPECT_EQ(run_with_bad("efghijpq").culprit, "commit p");
+  EXPECT_EQ(run_with_bad("bcdefghijpq").culprit, "commit p");
+  EXPECT_EQ(run_with_bad("efghijlmnopq").culprit, "commit l");
+  EXPECT_EQ(run_with_bad("cdefghijklmnopq").culprit, "commit c");
+  EXPECT_THAT(run_with_bad("ijklmnopq").remark, HasSubstr("has this commit too"));
 }
 
 TEST_F(SearchForCulprit, BlamesNoCommitIfTheEndsDoNotDiffer) {
@@ -82,6 +115,7 @@ TEST_F(SearchForCulprit, ComparesThePatchesOfOneSource) {
   search_.good.commit = search_.bad.commit = "";
   search_.bad.series = {"mine.patch"};
   EXPECT_EQ(run(result_on).culprit, "patch mine.patch");
+  EXPECT_GE(search_.count(kGoodEnd, kTrialGood), 5);
   search_.bad.series.emplace_back("more.patch");
   EXPECT_TRUE(run(result_on).needs_patch_bisection);
 }

@@ -156,6 +156,21 @@ std::vector<std::string> KernelTree::first_parent_chain(const std::string& good,
   return chain;
 }
 
+std::set<std::string> KernelTree::rebased_copies(const std::string& good, const std::string& bad) {
+  // The author and the subject survive the resolution of a conflict, unlike the patch ID.
+  const auto commits_in = [&](const std::string& range) {
+    return query({"log", "--no-show-signature", "--no-merges", "--topo-order", "--reverse",
+                  "--format=%H %ae %s", range, "--"});
+  };
+  std::multiset<std::string> originals;
+  for (const std::string& line : commits_in(bad + ".." + good)) originals.insert(line.substr(line.find(' ')));
+  if (originals.empty()) return {};
+  std::set<std::string> out;
+  for (const std::string& line : commits_in(good + ".." + bad))
+    if (originals.extract(line.substr(line.find(' ')))) out.insert(line.substr(0, line.find(' ')));
+  return out;
+}
+
 std::vector<std::string> KernelTree::parents_of(const std::string& commit) {
   return query({"rev-parse", commit + "^@"});
 }

@@ -30,6 +30,7 @@ class KernelTree : public CommitGraph {
   std::vector<std::string> changed_files(const std::string& base);
 
   std::vector<std::string> first_parent_chain(const std::string& good, const std::string& bad) override;
+  std::set<std::string> rebased_copies(const std::string& good, const std::string& bad) override;
   std::vector<std::string> parents_of(const std::string& commit) override;
   std::string title_of(const std::string& commit) override;
 
