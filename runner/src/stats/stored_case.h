@@ -86,6 +86,7 @@ struct StoredCase {
   std::vector<std::string> retry_reasons;
   uint64_t seed = 0;
   bool was_cut_off = false;  ///< skipped because the run ended early
+  bool is_accepted = false;  ///< an entry of an expected.toml has excused the failure
   bool failed() const { return verdict == "fail" || verdict == "error"; }
   /// True if the result says something about the kernel: it is neither a skip nor an error.
   bool has_verdict() const { return verdict == "pass" || verdict == "fail"; }

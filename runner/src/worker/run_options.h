@@ -9,6 +9,7 @@
 
 #include "base/fd.h"
 #include "base/lab_clock.h"
+#include "bugs/known_bug_policy.h"
 #include "fault/schedule.h"
 #include "judge/result.h"
 #include "vm/hypervisor.h"
@@ -43,6 +44,7 @@ struct RunOptions {
   std::string run_id;                ///< ID of the run that this worker joins; empty: start a new run
   int lab_number_in_run = 0;         ///< number of this lab in the run, from 1
   int max_bundles = 3;               ///< maximum number of failures in the run that get a bundle
+  KnownBugPolicy known_bugs = {};
   /// Returns true if this failure is expected, in which case no bundle is written. May be empty.
   std::function<bool(const CaseResult&, const fs::path& run_dir)> is_expected_failure;
   /// Returns the ID of the known race that has ended an attempt, or an empty string. May be empty.

@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// How a command allows for known bugs.
+#pragma once
+
+#include <optional>
+
+#include "kernel/builds.h"
+
+namespace o2lab {
+
+struct KnownBugPolicy {
+  bool is_strict = false;  ///< every kernel counts as having all of the lab's fixes
+  /// Only the bugs that this kernel may have are known, so that any other bug is a difference.
+  std::optional<KernelBuild> reference = {};
+  /// Cases omit the steps for the bugs of this kernel, instead of those of their nodes. Both sides of a
+  /// comparison must run the same steps.
+  std::optional<KernelBuild> kernel_for_steps = {};
+};
+
+}  // namespace o2lab
