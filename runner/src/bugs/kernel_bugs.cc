@@ -15,10 +15,6 @@ namespace o2lab {
 
 namespace {
 
-bool all_fixes_are_required = false;
-std::optional<KernelBuild> reference_kernel;
-std::optional<KernelBuild> kernel_that_decides_steps;
-
 std::string source_field(const KernelBuild& kernel, const char* key) {
   return kernel.info.value("source", nlohmann::json::object()).value(key, "");
 }
@@ -70,9 +66,7 @@ std::vector<Bug> load_bugs_of_images(const fs::path& repository) {
   return out;
 }
 
-}  // namespace
-
-KernelBugs bugs_of_kernel(const KernelBuild& kernel, const std::vector<Bug>& bugs) {
+KernelBugs divide_bugs(const KernelBuild& kernel, const std::vector<Bug>& bugs, bool is_strict) {
   KernelBugs out;
   if (!kernel.info.is_object()) return out;
   out.is_recorded = !is_user_supplied_kernel(kernel) && !KernelRef(kernel.flavour).is_custom() &&
@@ -81,7 +75,7 @@ KernelBugs bugs_of_kernel(const KernelBuild& kernel, const std::vector<Bug>& bug
   // The purpose of a build without one fix is to show its bug.
   const auto omitted = kernel.info.value("without", std::set<std::string>());
   const auto may_lack_fix = [&](const Bug& bug) {
-    return !bug.fix_number.empty() && !all_fixes_are_required && !omitted.contains(bug.fix_number) &&
+    return !bug.fix_number.empty() && !is_strict && !omitted.contains(bug.fix_number) &&
            !(out.is_recorded && is_newer_than_bug(kernel, bug));
   };
   for (const Bug& bug : bugs) {
@@ -95,44 +89,38 @@ KernelBugs bugs_of_kernel(const KernelBuild& kernel, const std::vector<Bug>& bug
   return out;
 }
 
-KernelBugs bugs_of_kernel(const KernelBuild& kernel, const fs::path& repository) {
-  static OnceCache<fs::path, std::vector<Bug>> bugs;
-  const std::vector<Bug>& all = bugs.get(repository, load_bugs_of_images);
-  if (!reference_kernel || !reference_kernel->info.is_object()) return bugs_of_kernel(kernel, all);
+}  // namespace
+
+KernelBugs bugs_of_kernel(const KernelBuild& kernel, const std::vector<Bug>& bugs,
+                          const KnownBugPolicy& policy) {
+  if (!policy.reference || !policy.reference->info.is_object())
+    return divide_bugs(kernel, bugs, policy.is_strict);
   // Only its version and its fixes show that the reference lacks a bug, not its configuration.
-  KernelBuild reference = *reference_kernel;
+  KernelBuild reference = *policy.reference;
   reference.dir = kernel.dir;
   reference.info.erase("without");
-  return bugs_of_kernel(kernel, bugs_of_kernel(reference, all).possible);
+  return divide_bugs(kernel, divide_bugs(reference, bugs, policy.is_strict).possible, policy.is_strict);
+}
+
+KernelBugs bugs_of_kernel(const KernelBuild& kernel, const fs::path& repository,
+                          const KnownBugPolicy& policy) {
+  static OnceCache<fs::path, std::vector<Bug>> bugs;
+  return bugs_of_kernel(kernel, bugs.get(repository, load_bugs_of_images), policy);
 }
 
 std::vector<Bug> possible_bugs_of(Lab& lab) {
-  if (kernel_that_decides_steps)
-    return bugs_of_kernel(*kernel_that_decides_steps, repository_root()).possible;
+  const KnownBugPolicy policy =
+      lab.known_bug_policy() != nullptr ? *lab.known_bug_policy() : KnownBugPolicy();
+  if (policy.kernel_for_steps)
+    return bugs_of_kernel(*policy.kernel_for_steps, repository_root(), policy).possible;
   std::set<const KernelBuild*> kernels;
   std::vector<Bug> out;
   for (const Node* node : lab.nodes()) {
     if (!kernels.insert(&node->kernel()).second) continue;
-    for (Bug& bug : bugs_of_kernel(node->kernel(), repository_root()).possible)
+    for (Bug& bug : bugs_of_kernel(node->kernel(), repository_root(), policy).possible)
       if (std::ranges::count(out, bug.id, &Bug::id) == 0) out.push_back(std::move(bug));
   }
   return out;
-}
-
-void require_all_fixes(bool required) {
-  all_fixes_are_required = required;
-}
-
-bool are_all_fixes_required() {
-  return all_fixes_are_required;
-}
-
-void require_fixes_of(std::optional<KernelBuild> reference) {
-  reference_kernel = std::move(reference);
-}
-
-void omit_steps_as_on(std::optional<KernelBuild> kernel) {
-  kernel_that_decides_steps = std::move(kernel);
 }
 
 bool avoid_known_bug(Lab& lab, const std::string& id) {

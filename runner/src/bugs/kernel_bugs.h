@@ -4,7 +4,7 @@
 #pragma once
 
 #include "bugs/bug.h"
-#include "kernel/builds.h"
+#include "bugs/known_bug_policy.h"
 
 namespace o2lab {
 
@@ -19,22 +19,13 @@ struct KernelBugs {
   bool is_recorded = false;
 };
 
-KernelBugs bugs_of_kernel(const KernelBuild& kernel, const std::vector<Bug>& bugs);
+KernelBugs bugs_of_kernel(const KernelBuild& kernel, const std::vector<Bug>& bugs,
+                          const KnownBugPolicy& policy);
 /// The same for the bugs in cases/bugs, which are read once. An invalid bug.toml is skipped with a warning.
-KernelBugs bugs_of_kernel(const KernelBuild& kernel, const fs::path& repository);
+KernelBugs bugs_of_kernel(const KernelBuild& kernel, const fs::path& repository,
+                          const KnownBugPolicy& policy);
 /// Returns the bugs that the kernel of any node may have.
 std::vector<Bug> possible_bugs_of(Lab& lab);
-
-/// Makes this process, and the workers that it starts, treat every kernel as if it had all of the lab's
-/// fixes.
-void require_all_fixes(bool required = true);
-bool are_all_fixes_required();
-/// Limits the bugs of cases/bugs to those that `reference` may have, so that any other bug is a difference.
-void require_fixes_of(std::optional<KernelBuild> reference);
-
-/// Makes possible_bugs_of() use this kernel instead of those of the nodes, also in workers that start later.
-/// Both sides of a comparison must run the same steps.
-void omit_steps_as_on(std::optional<KernelBuild> kernel);
 
 /// Returns whether a node may have the bug `id`. The case must then omit the step that triggers the bug, and
 /// its result records that.

@@ -24,11 +24,12 @@ Bug bug_from(const std::string& keys) {
       "/b/bug.toml", BugReferences::unchecked);
 }
 
-bool may_have(const std::string& keys, const char* build_json, const fs::path& dir = {}) {
+bool may_have(const std::string& keys, const char* build_json, const fs::path& dir = {},
+              const KnownBugPolicy& policy = {}) {
   KernelBuild kernel;
   kernel.info = nlohmann::json::parse(build_json);
   kernel.dir = dir;
-  return !bugs_of_kernel(kernel, std::vector{bug_from(keys)}).possible.empty();
+  return !bugs_of_kernel(kernel, std::vector{bug_from(keys)}, policy).possible.empty();
 }
 
 TEST(KernelBugs, KernelMayHaveABugUnlessItHasTheFix) {
@@ -42,10 +43,8 @@ TEST(KernelBugs, KernelMayHaveABugUnlessItHasTheFix) {
 }
 
 TEST(KernelBugs, StrictModeKeepsOnlyUnfixedBugs) {
-  require_all_fixes();
-  EXPECT_FALSE(may_have(kFixed, "{}"));
-  EXPECT_TRUE(may_have(kUnfixed, "{}"));
-  require_all_fixes(false);
+  EXPECT_FALSE(may_have(kFixed, "{}", {}, {.is_strict = true}));
+  EXPECT_TRUE(may_have(kUnfixed, "{}", {}, {.is_strict = true}));
 }
 
 TEST(KernelBugs, FixOfTheReferenceKernelIsRequired) {
@@ -53,13 +52,11 @@ TEST(KernelBugs, FixOfTheReferenceKernelIsRequired) {
   kernel.info["source"] = {{"kind", "tree"}, {"base", "7.3"}};
   reference.info = {{"source", {{"kind", "tree"}, {"base", "6.12"}}}, {"present_fixes", {"0001"}}};
   for (const char* id : {"append-lost", "deleted-file-keeps-space"}) {
-    const auto count = [&] {
-      return std::ranges::count(bugs_of_kernel(kernel, repository_root()).possible, id, &Bug::id);
+    const auto count = [&](const KnownBugPolicy& policy) {
+      return std::ranges::count(bugs_of_kernel(kernel, repository_root(), policy).possible, id, &Bug::id);
     };
-    require_fixes_of(reference);
-    EXPECT_EQ(count(), 0) << id;
-    require_fixes_of(std::nullopt);
-    EXPECT_EQ(count(), 1) << id;
+    EXPECT_EQ(count({.reference = reference}), 0) << id;
+    EXPECT_EQ(count({}), 1) << id;
   }
 }
 
@@ -102,7 +99,7 @@ TEST(KernelBugs, PatchedKernelsHaveOnlyUnfixedBugs) {
           (since == std::string::npos || is_since(kernel, line.substr(line.find('=', since) + 1))))
         kernel.info["patches"].push_back({{"name", name}});
     }
-    const KernelBugs bugs = bugs_of_kernel(kernel, repository_root());
+    const KernelBugs bugs = bugs_of_kernel(kernel, repository_root(), {});
     EXPECT_FALSE(bugs.possible.empty());
     for (const Bug& bug : bugs.possible)
       EXPECT_TRUE(bug.is_unfixed) << bug.id << " on " << version << ": set since or before";

@@ -184,7 +184,7 @@ void CaseAttempt::run_and_record_errors(const std::function<void()>& work) {
 }
 
 CaseResult CaseAttempt::run(const RegisteredCase& test_case, const fs::path& case_dir, uint64_t seed,
-                            const Schedule* replayed) {
+                            const Schedule* replayed, const KnownBugPolicy& known_bugs) {
   const CaseSpec& spec = test_case.spec;
   reset_evidence();
   live_cluster_.ignore_reports(reports_ignored_by(spec, evidence_.record));
@@ -210,7 +210,7 @@ CaseResult CaseAttempt::run(const RegisteredCase& test_case, const fs::path& cas
     brought_up = true;
     warn_of_ineffective_requirements(spec, live_cluster_.cluster(), evidence_.record);
     Lab lab(spec, live_cluster_.cluster(), live_cluster_.o2cb(), lab_.hub(), lab_.events(), evidence_.oracle,
-            evidence_.record, lab_.options().no_faults, seed, replayed);
+            evidence_.record, lab_.options().no_faults, seed, replayed, &known_bugs);
     evidence_.record.set_step("");
     lab_.events().add(0, event_type::kCaseBodyStarted);
     try {

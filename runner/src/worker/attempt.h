@@ -26,7 +26,7 @@ class CaseAttempt {
   /// Runs the case and never throws. If `replayed` is not null, a case with random faults uses that schedule
   /// instead of deriving one from the seed.
   CaseResult run(const RegisteredCase& test_case, const fs::path& case_dir, uint64_t seed,
-                 const Schedule* replayed);
+                 const Schedule* replayed, const KnownBugPolicy& known_bugs);
   /// Returns the position of the attempt's first event in the event log.
   size_t first_event() const { return first_event_position_; }
   HostLag clock_lag() const;

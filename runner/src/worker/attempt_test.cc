@@ -62,7 +62,7 @@ class CaseAttemptTest : public testing::Test {
   CaseResult run(CaseBody body) {
     const fs::path dir = lab_.run_dir() / "cases" / "Suite.Name";
     fs::create_directories(dir);
-    return attempt_.run(one_case(body), dir, 7, nullptr);
+    return attempt_.run(one_case(body), dir, 7, nullptr, {});
   }
 
   DummyCheckout checkout_;

@@ -99,7 +99,7 @@ class BundleContents {
 
   /// The known bugs decide which steps a case omits.
   void add_known_bugs(const KernelBuild& build) {
-    for (const Bug& bug : bugs_of_kernel(build, source_.repository).possible)
+    for (const Bug& bug : bugs_of_kernel(build, source_.repository, source_.known_bugs).possible)
       add_once(fmt::format("cases/bugs/{}/bug.toml", bug.id), bug.toml_file);
   }
 

@@ -10,6 +10,7 @@
 #include "base/event_log.h"
 #include "base/fd.h"
 #include "base/temporary_dir.h"
+#include "bugs/known_bug_policy.h"
 #include "cluster/cluster.h"
 #include "judge/result.h"
 #include "worker/bundle.h"
@@ -31,6 +32,7 @@ struct BundleSource {
   std::string converted_topology;       ///< replaces that file if it is not TOML
   std::vector<Event> events;            ///< the timeline of the case
   fs::path case_dir;
+  KnownBugPolicy known_bugs;
   nlohmann::ordered_json rerun_parameters;  ///< how to run the case again: see commands/repro/repro_bundle.cc
 };
 

@@ -14,7 +14,6 @@
 #include "base/strings.h"
 #include "base/supervisor.h"
 #include "base/valid_text.h"
-#include "bugs/kernel_bugs.h"
 #include "cluster/requirements_text.h"
 #include "judge/bug_effects.h"
 #include "judge/clock_lag.h"
@@ -160,8 +159,13 @@ CaseResult Worker::run_attempt(const RegisteredCase& test_case, const Trial& tri
   ClusterSource& source = cluster_source_for(test_case);
   if (!live_cluster_.is_up()) lab_.set_accel_and_clock(lab_.accel_for(test_case.spec), next_clock_speed_);
   bundle_.begin(case_dir, source.log_dir(case_dir), !trial.known_red);
+  KnownBugPolicy known_bugs = lab_.options().known_bugs;
+  if (modules_to_swap_in_)
+    known_bugs.kernel_for_steps =
+        read_kernel(modules_to_swap_in_->dir, modules_to_swap_in_->flavour, "build it again");
   CaseAttempt attempt(lab_, live_cluster_, evidence_, bundle_, source);
-  CaseResult result = attempt.run(test_case, case_dir, lab_.options().seed + trial.repetition, replayed);
+  CaseResult result =
+      attempt.run(test_case, case_dir, lab_.options().seed + trial.repetition, replayed, known_bugs);
   first_event_position_ = attempt.first_event();
   clock_lag_ = attempt.clock_lag();
   if (lab_.accel() == Accel::kvm) result.add_metric(kUsedKvmMetric, 1);
@@ -176,14 +180,11 @@ CaseResult Worker::run_attempt(const RegisteredCase& test_case, const Trial& tri
 CaseResult Worker::run(const RegisteredCase& requested, const Trial& trial) {
   const RunOptions& options = lab_.options();
   const RegisteredCase test_case = case_with_trial_overrides(requested, trial);
-  if (modules_to_swap_in_) omit_steps_as_on(std::nullopt);
   modules_to_swap_in_.reset();
   if (trial.prefix >= 0)
     modules_to_swap_in_ =
         load_module_prefixes(KernelRef(trial.kernel).dir(options.repository), "run the command again")
             .at(static_cast<size_t>(trial.prefix));
-  if (modules_to_swap_in_)
-    omit_steps_as_on(read_kernel(modules_to_swap_in_->dir, modules_to_swap_in_->flavour, "build it again"));
   fresh_source_.set_independent(trial.is_independent);
   if (trial.boots) module_swap_source_.power_off();
   CaseResult result;
@@ -306,6 +307,7 @@ void Worker::write_case_bundle(const RegisteredCase& test_case, const fs::path& 
     BundleSource source;
     source.run = &lab_.result();
     source.result = &result;
+    source.known_bugs = options.known_bugs;
     source.kernel = &lab_.kernel(effective_flavour(spec, options.flavour));
     // The build directory of the swapped modules also has a bootable kernel, so the bundle needs only that
     // build.

@@ -9,7 +9,6 @@
 #include "base/error.h"
 #include "base/paths.h"
 #include "base/pattern.h"
-#include "bugs/kernel_bugs.h"
 #include "cli/case_names.h"
 #include "cli/case_requirements.h"
 #include "cli/prepare_run.h"
@@ -82,7 +81,7 @@ int run_bisect_trials(BisectStrategy& strategy, const BisectRequest& request, Ru
   if (const StepKernel* good = request.searches_for_fix ? strategy.build_good_end() : nullptr) {
     const auto modules = load_module_prefixes(KernelRef(good->build).dir(options.repository), kRebuildAdvice)
                              .at(static_cast<size_t>(good->prefix));
-    require_fixes_of(read_kernel(modules.dir, modules.flavour, kRebuildAdvice));
+    options.known_bugs.reference = read_kernel(modules.dir, modules.flavour, kRebuildAdvice);
   }
   options.flavour = first->build;
   options.topology = request.topology;

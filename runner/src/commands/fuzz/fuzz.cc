@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/paths.h"
 #include "base/user_text.h"
+#include "bugs/kernel_bugs.h"
 #include "campaign/fuzz_strategy.h"
 #include "cli/command.h"
 #include "cli/duration_option.h"
@@ -57,7 +58,7 @@ std::string reference_kernel_for(const FuzzArguments& arguments) {
 }
 
 int run_fuzz(const FuzzArguments& arguments, FuzzState state, const StopFd& stop) {
-  const RunOptions& run = arguments.run;
+  RunOptions run = arguments.run;
   std::vector<KnownFuzzBug> known;
   if (!arguments.known_file.empty()) known = load_known_fuzz_bugs(arguments.known_file);
   const std::string& stack = file_system_named(state.settings.file_system).default_stack;
@@ -68,12 +69,12 @@ int run_fuzz(const FuzzArguments& arguments, FuzzState state, const StopFd& stop
   ensure_kernel_built(run.repository, run.flavour, stop, stdout);
   if (!reference.empty()) ensure_kernel_built(run.repository, reference, stop, stdout);
   const KernelBuild kernel = load_kernel(run.repository, run.flavour);
-  require_all_fixes(state.settings.is_strict);
-  if (!reference.empty()) require_fixes_of(load_kernel(run.repository, reference));
+  run.known_bugs.is_strict = state.settings.is_strict;
+  if (!reference.empty()) run.known_bugs.reference = load_kernel(run.repository, reference);
   std::error_code ignored;
   if (arguments.known_file.empty() ||
       fs::equivalent(arguments.known_file, run.repository / "cases/fuzz-known.toml", ignored))
-    known = known_fuzz_bugs_of(bugs_of_kernel(kernel, run.repository).possible);
+    known = known_fuzz_bugs_of(bugs_of_kernel(kernel, run.repository, run.known_bugs).possible);
   FuzzStrategy strategy(run, std::move(state),
                         {std::move(known), kernel, reference, stdout, arguments.until_fail});
   return run_fuzz_strategy(strategy, run, arguments.jobs, stop);
@@ -106,7 +107,7 @@ int fuzz_command(Args& args) {
           "--known", arguments.known_file,
           "File that lists the known bugs, in the format of cases/fuzz-known.toml. Default: that file, and the bugs in cases/bugs")
       .existing_file();
-  add_known_bugs_option(args).excludes(args.declared_option("--known"));
+  add_known_bugs_option(args, run.known_bugs).excludes(args.declared_option("--known"));
   const Args::Option resume =
       args.add("--resume", arguments.resume_dir,
                "Continue the run in this directory, in a new run directory. --time sets a new total time")
@@ -140,7 +141,7 @@ Exit: 0 no findings but those of known bugs, 1 a new finding, 3 host error, 4 no
     state.settings = {
         arguments.file_system, run.flavour,    reference_kernel_for(arguments), run.seed, 600, shard.index,
         shard.total,           arguments.nodes};
-  if (are_all_fixes_required()) state.settings.is_strict = true;
+  if (run.known_bugs.is_strict) state.settings.is_strict = true;
   if (arguments.time) state.settings.seconds = to_seconds(*arguments.time);
   if (resume.was_given() && state.elapsed_seconds >= state.settings.seconds && state.suspects.empty() &&
       state.bugs.empty())

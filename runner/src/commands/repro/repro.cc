@@ -9,7 +9,6 @@
 #include "base/installed.h"
 #include "base/valid_text.h"
 #include "bugs/bug_kernel.h"
-#include "bugs/kernel_bugs.h"
 #include "cli/case_requirements.h"
 #include "cli/command.h"
 #include "cli/prepare_run.h"
@@ -102,6 +101,7 @@ ReproResult reproduce_bug(const ReproOptions& options, const Bug& reported, cons
   RunOptions run_options = options.run;
   run_options.run_id = new_run_id();
   run_options.flavour = kernels.bad.flavour;
+  run_options.known_bugs.is_strict = true;  // the case must not omit the step that shows its bug
   run_options.max_bundles = options.bundles_per_bug;
   ReproStrategy strategy(options.run, bug, std::move(kernels), options.bug_runs);
   // The estimate needs the flavour, which the name of a bug's kernel does not show.
@@ -191,7 +191,6 @@ static int run_repro(const ReproOptions& options, const StopFd& stop) {
   if (wanted.empty())
     fail(ErrorKind::input, "--kernel {}: no bug in cases/bugs reproduces on this kernel", options.bug_kernel);
   prepare_host(options.run, stop);
-  require_all_fixes();  // the case must not omit the step that shows its bug
   return reproduce_each_bug(
       wanted, [&](const Bug& bug) { return reproduce_bug(options, bug, stop); },
       [&] { return stop.raised(); }, stdout);

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include "base/error.h"
-#include "bugs/kernel_bugs.h"
 #include "cli/case_requirements.h"
 #include "cli/gtest_flags.h"
 #include "cli/prepare_run.h"
@@ -69,7 +68,7 @@ int run_against(const RunArguments& given, const StopFd& stop) {
   if (options.build_only) return 0;
   const WorkerPool::Limits limits = pool_limits_for(options);
   const KernelBuild base = load_kernel(options.run.repository, options.against);
-  omit_steps_as_on(base);
+  options.run.known_bugs.kernel_for_steps = base;
   accepted_costs.keep_fixes_added_by(load_kernel(options.run.repository, options.run.flavour), base);
   report_omitted_cases(options);
   AgainstStrategy strategy(options, comparable_cases(options), describe(base), limits.workers,

@@ -56,9 +56,9 @@ ExpectedFailures expected_failures_for_run(const RunArguments& options) {
   std::error_code ignored;
   if (options.expected.empty() || options.known_bugs == "excuse" ||
       fs::equivalent(options.expected, repository / kShippedExpectedFile, ignored))
-    expected.excuse_known_bugs([repository](const std::string& flavour) {
+    expected.excuse_known_bugs([repository, policy = options.run.known_bugs](const std::string& flavour) {
       const std::optional<KernelBuild> kernel = kernel_if_built(repository, flavour);
-      return kernel ? bugs_of_kernel(*kernel, repository) : KernelBugs();
+      return kernel ? bugs_of_kernel(*kernel, repository, policy) : KernelBugs();
     });
   if (!options.expected.empty()) return expected;
   // The dates in the shipped file remind o2lab's developers. They must not break a user's pinned checkout.

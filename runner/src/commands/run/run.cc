@@ -57,10 +57,10 @@ void build_for_arguments(const RunArguments& options, const StopFd& stop) {
 }
 
 int run_cases(const RunArguments& given, const StopFd& stop) {
-  require_all_fixes(given.known_bugs == "strict");
   std::optional<ExternalSuite> suite;
   if (!given.suite.empty()) suite.emplace(given, stop);
   RunArguments options = suite ? suite->options() : given;
+  options.run.known_bugs.is_strict = given.known_bugs == "strict";
   for (const RegisteredCase* one : cases_selected_by(options)) {
     apply_setting_options(options.settings, *one);
     check_script_against_options(one->spec, options.run);

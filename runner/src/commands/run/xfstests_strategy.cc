@@ -30,7 +30,8 @@ NamedBaseline load_xfstests_baseline(const RunArguments& options) {
   const std::string& given = options.xfstests_baseline;
   if (!given.empty()) return {given, parse_xfstests_baseline(read_user_text_file(given), given)};
   const fs::path& repository = options.run.repository;
-  const KernelBugs bugs = bugs_of_kernel(load_kernel(repository, options.run.flavour), repository);
+  const KernelBugs bugs =
+      bugs_of_kernel(load_kernel(repository, options.run.flavour), repository, options.run.known_bugs);
   std::set<std::string> ids;
   for (const Bug& bug : bugs.possible) ids.insert(bug.id);
   const ShippedXfstestsBaselines shipped(repository);

@@ -68,9 +68,9 @@ int run_sweep(SweepArguments& arguments, const CaseChoice& choice, const StopFd&
                                  .only_lists = arguments.only_lists};
   if (options.scenarios.empty()) return 4;
   options.kernel = load_kernel(run.repository, effective_flavour(options.scenarios.front(), run.flavour));
-  require_all_fixes(settings.is_strict);
+  run.known_bugs.is_strict = settings.is_strict;
   options.known.excuse_known_bugs([&run](const std::string& flavour) {
-    return bugs_of_kernel(load_kernel(run.repository, flavour), run.repository);
+    return bugs_of_kernel(load_kernel(run.repository, flavour), run.repository, run.known_bugs);
   });
   if (arguments.continues)
     options.position.emplace(
@@ -117,7 +117,7 @@ void add_sweep_options(Args& args, SweepArguments& arguments) {
   add_kernel_option(args, arguments.run.flavour);
   args.add("--topology", arguments.run.topology, "Name or path of a topology. Default: as in `o2lab run`");
   args.add("--seed", arguments.run.seed, "Seed of the first trial. Default: derived from the clock");
-  add_known_bugs_option(args);
+  add_known_bugs_option(args, arguments.run.known_bugs);
 }
 
 }  // namespace
@@ -166,7 +166,7 @@ Exit: 0 no failures but those of known bugs, 1 a new finding, 3 host error, 4 no
     settings.shard_index = args.command_line().shard.index;
     settings.shard_count = args.command_line().shard.total;
   }
-  settings.is_strict = settings.is_strict || are_all_fixes_required();
+  settings.is_strict = settings.is_strict || run.known_bugs.is_strict;
   CaseChoice choice;
   choice.patterns = settings.scenarios;
   choice.selection = "nightly";

@@ -298,7 +298,7 @@ int try_command(Args& args) {
   for (const char* other : {"--suite", "--fuzz"})
     args.declared_option("--xfstests").excludes(args.declared_option(other));
   add_setting_option(args, options.settings, *find_setting("Timeout")).group("External suites");
-  add_known_bugs_option(args);
+  add_known_bugs_option(args, options.run.known_bugs);
   args.set_help_footer(
       "Exit code: 0 no difference or a fix, 1 regression, 2 does not apply or compile, 3 host error, 4 inconclusive.");
   if (!args.parse()) return 0;

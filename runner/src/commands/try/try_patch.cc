@@ -166,9 +166,9 @@ PatchTestResult try_patch(const TrySetup& setup, const std::vector<std::string>&
   const KernelBuild base = load_kernel(run.repository, run.flavour);
   answer.base_kernel_name = base_kernel_label(setup.base, base.info.value("flavour", "stock"));
   answer.linux_version = base.release.substr(0, base.release.find('+'));
-  omit_steps_as_on(base);
+  run.known_bugs.kernel_for_steps = base;
   std::string records;
-  for (const Bug& bug : bugs_of_kernel(base, run.repository).possible)
+  for (const Bug& bug : bugs_of_kernel(base, run.repository, run.known_bugs).possible)
     records += read_file_or_empty(bug.toml_file);
   options.known_bugs_hash = std::hash<std::string>{}(records);
   answer.base_description = describe(base);
@@ -197,7 +197,7 @@ PatchTestResult try_patch(const TrySetup& setup, const std::vector<std::string>&
                                 .seconds = to_seconds(*setup.fuzz_time)};
     // Each finding is compared with the base, so the search can keep the operations that the lab's fixes
     // repair.
-    std::vector<Bug> bugs = bugs_of_kernel(base, run.repository).possible;
+    std::vector<Bug> bugs = bugs_of_kernel(base, run.repository, run.known_bugs).possible;
     std::erase_if(bugs, [](const Bug& bug) { return !bug.is_unfixed; });
     options.fuzzer = &fuzzer.emplace(run, FuzzState{settings}, known_fuzz_bugs_of(bugs),
                                      load_kernel(run.repository, settings.kernel), options.trials);
