@@ -101,6 +101,9 @@ struct Bug {
   int runs_needed_to_reproduce() const;
 };
 
+/// The list of the lab's fixes, relative to the repository. Its option `bug=` gives Bug::fix_number.
+inline constexpr const char* kFixSeriesFile = "kernel-config/fixes/series";
+
 /// Whether the cases and patches that a bug.toml names must exist. Only `o2lab repro` needs them.
 enum class BugReferences { checked, unchecked };
 

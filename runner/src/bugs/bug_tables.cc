@@ -44,6 +44,15 @@ KernelCondition read_kernel_condition(const toml::table& table, const std::strin
           read_text_like(table, "config", option, "PROVE_LOCKING", place)};
 }
 
+std::string fix_number_in_series(const Bug& bug) {
+  const fs::path repository = fs::absolute(bug.toml_file).parent_path() / "../../..";
+  const std::string option = " bug=" + bug.id + " ";
+  for (const std::string& line :
+       split_lines(read_file_or_empty(repository.lexically_normal() / kFixSeriesFile)))
+    if (contains(line.substr(0, line.find('#')) + " ", option)) return line.substr(0, line.find('-'));
+  return "";
+}
+
 void read_affected_kernels(const toml::table& table, Bug& bug) {
   static const Pattern number("[0-9]+");
   const std::string place = place_in(bug, table);
@@ -106,8 +115,9 @@ LogSignature read_log_signature(const toml::table& table, const Bug& bug) {
 }  // namespace
 
 void read_known_bug_tables(const toml::table& root, Bug& bug) {
+  bug.fix_number = fix_number_in_series(bug);
   // The further numbers in `without` are the fixes that depend on the first.
-  if (!bug.bad_kernel.omitted_fix_numbers.empty())
+  if (bug.fix_number.empty() && !bug.bad_kernel.omitted_fix_numbers.empty())
     bug.fix_number = bug.bad_kernel.omitted_fix_numbers.front();
   if (const toml::table* affects = root["affects"].as_table()) read_affected_kernels(*affects, bug);
   for (const toml::table* table : repeated_tables(root, "also", bug))

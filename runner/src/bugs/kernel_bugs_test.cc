@@ -106,6 +106,17 @@ TEST(KernelBugs, PatchedKernelsHaveOnlyUnfixedBugs) {
   }
 }
 
+TEST(KernelBugs, SeriesStatesTheFixOfEachBugThatItNames) {
+  EXPECT_EQ(load_bug(repository_root(), "fs-state-after-recovery", BugReferences::unchecked).fix_number,
+            "0046");
+  for (const Bug& bug : load_valid_bugs(repository_root())) {
+    EXPECT_FALSE(contains(read_file(bug.toml_file), "fixed_by"))
+        << bug.id << ": use bug= in " << kFixSeriesFile;
+    if (bug.bad_kernel.omitted_fix_numbers.empty()) continue;
+    EXPECT_THAT(bug.bad_kernel.omitted_fix_numbers, testing::Contains(bug.fix_number)) << bug.id;
+  }
+}
+
 TEST(KernelBugs, MistakesInTheRecordAreRefusedWithTheirLine) {
   const auto error_of = [](const std::string& keys) { return input_error_of([&] { bug_from(keys); }); };
   EXPECT_THAT(error_of(kUnfixed + "since = 'v6'"), HasSubstr("bug.toml:8: since = \"v6\": write"));

@@ -101,6 +101,8 @@ class BundleContents {
   void add_known_bugs(const KernelBuild& build) {
     for (const Bug& bug : bugs_of_kernel(build, source_.repository, source_.known_bugs).possible)
       add_once(fmt::format("cases/bugs/{}/bug.toml", bug.id), bug.toml_file);
+    if (const fs::path series = source_.repository / kFixSeriesFile; fs::exists(series))
+      add_once(kFixSeriesFile, series);
   }
 
   void add_program() {
