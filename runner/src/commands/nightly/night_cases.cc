@@ -134,9 +134,9 @@ std::vector<std::string> run_arguments_for(const Night& night, const Configurati
     // The default depends on the selected cases, but a case must get the same timeouts when it runs alone.
     if (find("--clock") == words.end() && find("--connect") == words.end())
       set_default("--topology", kAutoTopology);
-    // The night names each case only to schedule it.
-    if (find("--expected") == words.end()) set_default("--known-bugs", "excuse");
   }
+  // The night names each case only to schedule it, and a file of accepted failures adds to the known bugs.
+  if (!row.is_planned || find("--expected") != words.end()) set_default("--known-bugs", "excuse");
   set_default("--jobs", night.options.jobs);
   for (const auto& [name, value] : overrides) {
     if (const auto at = find(name); at != words.end())

@@ -173,10 +173,15 @@ ItemCommand suite_command(Night& night, const Configuration& row, const std::str
   }
   if (item == "xfstests" && std::ranges::count(options, "--jobs") == 0)
     options.insert(options.end(), {"--jobs", night.options.jobs});
+  options = concatenated({options, night.options.run_arguments});
+  const auto has_option = [&](const char* name) {
+    return std::ranges::any_of(options, [&](const std::string& word) { return word.starts_with(name); });
+  };
+  if (has_option("--expected") && !has_option("--known-bugs"))
+    options.insert(options.end(), {"--known-bugs", "excuse"});
   ItemCommand out{night.o2lab_with_budget(row, night.root_of(row),
                                           concatenated({{"run", "--kernel", row.kernel()},
                                                         options,
-                                                        night.options.run_arguments,
                                                         {"--results", results},
                                                         arguments_of_suite(item, suite)}))};
   if (item == "fsx") out.command.env["XFSTESTS"] = suite;
