@@ -168,6 +168,7 @@ void ExpectedFailures::apply_entry_to_result(const Entry& entry, const std::vect
                               to_truncated_line(others.front().text), entry.reason_with_link()));
   }
   result.expected = entry.reason_with_link();
+  if (!passed) result.add_metric(bug_effect::kAcceptedMetric, 1);
   if (passed)
     mark_case_failed(result, fmt::format("{}: passed, though expected to fail: remove the entry: {}",
                                          entry.place, entry.reason_with_link()));

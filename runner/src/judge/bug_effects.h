@@ -9,4 +9,7 @@ inline constexpr const char* kExcused = "excused";  ///< the bug occurred, and i
 inline constexpr const char* kRetried = "retried";  ///< the bug ended an attempt, so the case ran again
 inline constexpr const char* kGone = "gone";        ///< the reproducer of the bug passed
 
+/// Not an effect, but the metric of a result whose failure an entry of an expected.toml excuses.
+inline constexpr const char* kAcceptedMetric = "accepted_failure";
+
 }  // namespace o2lab::bug_effect

@@ -3,6 +3,7 @@
 // version, because older releases can ignore them.
 #include "base/parse_json.h"
 #include "base/valid_text.h"
+#include "judge/bug_effects.h"
 #include "report/history.h"
 #include "report/outcome.h"
 
@@ -26,6 +27,7 @@ void RunHistory::add_details(int64_t case_id, const CaseResult& result, const Ru
   if (!result.known_bugs.empty()) details["known_bugs"] = result.known_bugs;
   if (!result.retry_reasons.empty()) details["retry_reasons"] = result.retry_reasons;
   if (is_skipped_by_end_of_run(result, run)) details["cut_off"] = true;
+  if (result.facts.contains(bug_effect::kAcceptedMetric)) details["accepted"] = true;
   std::optional<Duration> cpu;
   if (const auto metric = result.facts.find("node_cpu_seconds"); metric != result.facts.end())
     cpu = Duration(static_cast<int64_t>(metric->second * 1e9));
@@ -47,6 +49,7 @@ void RunHistory::read_details(std::vector<StoredCase>& cases) {
       one.findings = details.value("findings", one.findings);
       one.known_bugs = details.value("known_bugs", one.known_bugs);
       one.retry_reasons = details.value("retry_reasons", one.retry_reasons);
+      one.is_accepted = details.contains("accepted");
       one.was_cut_off = details.contains("cut_off");
     }
     found.run();

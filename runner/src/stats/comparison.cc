@@ -166,7 +166,7 @@ RunSetComparison compare(const std::vector<CaseResultSample>& a, const std::vect
                          const BugRateLookup& bug_rate) {
   CaseResults baseline;
   for (const CaseResultSample& sample : a) baseline.push_back(&sample.stored);
-  const NoveltyContext context{bug_rate, bugs_in_last_results(baseline)};
+  const NoveltyContext context{bug_rate, bugs_shown_in(baseline)};
   RunSetComparison out;
   const SamplesByCase one = group_by_case(a), other = group_by_case(b);
   const BaselineCaseMatcher pairing(one, other);

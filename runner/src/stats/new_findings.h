@@ -32,6 +32,11 @@ struct FindingStanding {
   bool occurred_before = false;
   /// The finding used to be intermittent, and only further trials can show whether it still is.
   bool needs_rerun = false;
+  bool is_excused = false;
+  /// Reruns on this kernel and on that of `last_good_run_id` should decide, instead of `novelty`.
+  bool needs_comparison = false;
+  /// False if the user has accepted the failure, or if the case has passed and so cannot be accepted.
+  bool can_continue = true;
 };
 
 /// The reproducer of a known bug, and the probability that one run of it shows the bug.
@@ -41,10 +46,14 @@ struct BugRate {
 };
 using BugRateLookup = std::function<BugRate(const std::string& id)>;
 
+/// Pairs of the hash of a kernel and the ID of a known bug that any case has shown on it.
+using ShownBugs = std::set<std::pair<std::string, std::string>>;
+ShownBugs bugs_shown_in(const CaseResults& all_cases);
+
 struct NoveltyContext {
-  BugRateLookup bug_rate = {};              ///< empty: every bug has the rate 1
-  std::set<std::string> present_bugs = {};  ///< see bugs_in_last_results()
-  double significance_level = 0.01;         ///< for the rise of a failure rate
+  BugRateLookup bug_rate = {};       ///< empty: every bug has the rate 1
+  ShownBugs shown_bugs = {};         ///< in the earlier results
+  double significance_level = 0.01;  ///< for the rise of a failure rate
 };
 
 /// True for the findings that are never flaky. Any failed check is one, because the lab cannot tell whether
@@ -53,9 +62,6 @@ bool may_be_lost_data(const StoredFinding& finding);
 
 /// True if these effects (CaseResult::known_bugs) say that the case has met or avoided the bug.
 bool shows_known_bug(const std::map<std::string, std::string>& effects, const std::string& id);
-
-/// Returns the known bugs that the last result with a verdict of any case has shown.
-std::set<std::string> bugs_in_last_results(const CaseResults& all_cases);
 
 /// Classifies each finding and each known bug of `latest`. The most urgent comes first.
 std::vector<FindingStanding> classify_findings(CaseResults earlier, CaseResults latest,

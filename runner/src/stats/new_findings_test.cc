@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <deque>
 
 namespace o2lab::new_findings_test {
@@ -10,7 +11,8 @@ namespace o2lab::new_findings_test {
 enum class Kernels { same, changing };
 
 /// Each letter is a run: p passed, T and U timed out, D lost data, B both, O timed out in an older release, K
-/// failed by a known bug, a avoided that bug. The latest results follow the '|'.
+/// failed by a known bug, L by that bug with another finding, E like K but accepted, a avoided that bug. The
+/// latest results follow the '|'.
 FindingStanding classify(const std::string& letters, Kernels kernels = Kernels::changing,
                          const NoveltyContext& context = {}) {
   std::deque<StoredCase> all;
@@ -25,16 +27,22 @@ FindingStanding classify(const std::string& letters, Kernels kernels = Kernels::
     one.verdict = letter == 'p' || letter == 'a' ? "pass" : "fail";
     one.has_details = letter != 'O';
     one.reason = letter == 'D' ? "lost" : "waited";
-    if (letter == 'T' || letter == 'B' || letter == 'K')
+    if (letter == 'T' || letter == 'B' || letter == 'K' || letter == 'E')
       one.findings.push_back({{FindingKind::timeout, "", "waited"}, "waited"});
     if (letter == 'D' || letter == 'B')
       one.findings.push_back({{FindingKind::audit, "", "lost"}, "lost", true});
-    if (letter == 'U') one.findings.push_back({{FindingKind::timeout, "", "other"}, "other"});
-    if (letter == 'K') one.expected_failure_reason = "known";
+    if (letter == 'U' || letter == 'L')
+      one.findings.push_back({{FindingKind::timeout, "", "other"}, "other"});
+    one.is_accepted = letter == 'E';
+    if (letter == 'K' || letter == 'L' || letter == 'E') one.expected_failure_reason = "known";
     if (letter == 'K' || letter == 'a') one.known_bugs["bug"] = letter == 'K' ? "excused" : "avoided";
+    if (letter == 'L') one.known_bugs["bug"] = "excused";
     (i < letters.find('|') ? earlier : latest).push_back(&one);
   }
-  return classify_findings(earlier, latest, context).at(0);
+  std::vector<FindingStanding> out = classify_findings(earlier, latest, context);
+  std::ranges::stable_sort(
+      out, {}, [](const FindingStanding& one) { return std::pair(one.novelty, !one.needs_comparison); });
+  return out.at(0);
 }
 
 NoveltyContext with_rate(double rate) {
@@ -128,10 +136,37 @@ TEST(NewFindings, KnownBugIsNewUnlessItsRateExplainsTheAbsence) {
   EXPECT_EQ(classify("ppp|K", Kernels::same).novelty, Novelty::known);
 }
 
+TEST(NewFindings, ReturnedBugContinuesInAnyCaseUntilItIsAccepted) {
+  EXPECT_EQ(classify("ppKK|K", Kernels::changing, {.shown_bugs = {{"3", "bug"}}}).novelty,
+            Novelty::continuing);
+  for (const char* letters : {"ppK|E", "ppT|E", "ppE|E", "ppTK|K"}) {
+    EXPECT_EQ(classify(letters).novelty, Novelty::known) << letters;
+    EXPECT_FALSE(classify(letters).needs_comparison) << letters;
+  }
+}
+
+TEST(NewFindings, ExcusedFindingThatAppearsChangesOrRisesIsComparedWithTheEarlierKernel) {
+  for (const char* letters : {"pp|K", "KK|L", "Kppp|K", "ppKpppppKpKK|K"}) {
+    EXPECT_TRUE(classify(letters, Kernels::changing, with_rate(0.2)).needs_comparison) << letters;
+    EXPECT_FALSE(classify(letters, Kernels::same).needs_comparison) << letters;
+    EXPECT_EQ(classify(letters, Kernels::same).novelty, Novelty::known) << letters;
+  }
+  for (const char* letters : {"|K", "KK|K", "KpKp|K", "KLKL|K"})
+    EXPECT_FALSE(classify(letters, Kernels::changing, with_rate(0.2)).needs_comparison) << letters;
+}
+
+TEST(NewFindings, WithoutRerunsASpreadOrChangeIsNewOnceItsOrderIsImprobable) {
+  const NoveltyContext context{.shown_bugs = {{"4", "bug"}}};
+  EXPECT_EQ(classify("pppppKK|K", Kernels::changing, context).novelty, Novelty::known);
+  EXPECT_EQ(classify("pppppKKK|K", Kernels::changing, context).novelty, Novelty::is_new);
+  EXPECT_EQ(classify("pppppKKKK|K", Kernels::changing, context).novelty, Novelty::continuing);
+  EXPECT_EQ(classify("KKKKKLLL|L").novelty, Novelty::is_new);
+}
+
 TEST(NewFindings, StepThatIsNowOmittedForAKnownBugIsNew) {
   EXPECT_EQ(classify("pp|a").novelty, Novelty::is_new);
   EXPECT_EQ(classify("pa|a").novelty, Novelty::known);
-  EXPECT_EQ(classify("pp|a", Kernels::changing, {.present_bugs = {"bug"}}).novelty, Novelty::known);
+  EXPECT_EQ(classify("pp|a", Kernels::changing, {.shown_bugs = {{"1", "bug"}}}).novelty, Novelty::known);
 }
 
 TEST(NewFindings, CaseThatAlwaysFailsInOneOfTwoRareWaysIsNew) {

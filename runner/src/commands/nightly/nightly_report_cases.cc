@@ -252,7 +252,7 @@ std::vector<NightlyCase> classify_cases(const std::vector<StoredCase>& tonight,
   CaseResults compared;
   for (const auto& [key, results] : all)
     compared.insert(compared.end(), results.earlier.begin(), results.earlier.end());
-  const NoveltyContext context{bug_rate, bugs_in_last_results(compared), significance_level};
+  const NoveltyContext context{bug_rate, bugs_shown_in(compared), significance_level};
   for (NightlyCase& c : out) {
     const CaseHistory& results = all.at(c.key);
     c.findings = classify_findings(results.earlier, results.tonight, context);
