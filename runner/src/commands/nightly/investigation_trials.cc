@@ -88,9 +88,11 @@ char InvestigationTrials::judge(const CaseResult& result) const {
       std::ranges::any_of(findings,
                           [&](const StoredFinding& found) { return is_same_finding(one.finding, found); }))
     return kTrialBad;
-  const bool has_only_older = std::ranges::all_of(findings, [&](const StoredFinding& finding) {
-    return std::ranges::count(one.older_findings, finding.id) > 0;
-  });
+  // The findings of an expected failure may vary, and an unexpected pass is a pass.
+  const bool has_only_older = (one.reruns.is_needed && !result.expected.empty()) ||
+                              std::ranges::all_of(findings, [&](const StoredFinding& finding) {
+                                return std::ranges::count(one.older_findings, finding.id) > 0;
+                              });
   const bool was_discarded =
       std::ranges::count(findings_of_discarded_attempts(result), one.finding.id, id_of) > 0;
   return has_only_older && !was_discarded ? kTrialGood : kTrialInconclusive;

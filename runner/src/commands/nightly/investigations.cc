@@ -26,9 +26,11 @@ std::string command_with_variables(const Night& night, const Configuration& row,
   return out + invoked_program_name() + " " + shell_line(arguments);
 }
 
+}  // namespace
+
 Investigation investigation_of(const Night& night, const Configuration& row,
-                               const NightComparison& comparison, const NightlyCase& failed) {
-  const FindingStanding& standing = failed.findings.front();
+                               const NightComparison& comparison, const NightlyCase& failed,
+                               const FindingStanding& standing) {
   Investigation out;
   out.night = night.name();
   out.row = row;
@@ -39,7 +41,7 @@ Investigation investigation_of(const Night& night, const Configuration& row,
   out.bug = standing.bug;
   std::map<std::string, std::string> options{
       {"--seed", std::to_string(out.seed)}, {"--jobs", ""}, {"--selection", ""}};
-  if (!out.bug.empty()) options["--known-bugs"] = "strict";
+  if (standing.is_excused) options["--known-bugs"] = "strict";
   out.command = command_with_variables(
       night, row, concatenated({{"run"}, run_arguments_for(night, row, {out.item}, options)}));
   out.search.bad = comparison.kernels.at(failed.linked_result.run_id);
@@ -68,8 +70,6 @@ Investigation investigation_of(const Night& night, const Configuration& row,
   return out;
 }
 
-}  // namespace
-
 Investigations::Investigations(Night& night)
     : night_(night), file_((night.base().empty() ? night.options.dir : night.dir) / "investigations.json") {
   try {
@@ -80,8 +80,9 @@ Investigations::Investigations(Night& night)
   }
   // An old result stays for some time, so that the report can name the culprit of a continuing failure.
   const auto days_ago = [](int days) { return compact_utc_time(Clock::now() - std::chrono::days(days)); };
-  std::erase_if(
-      all_, [&](const Investigation& one) { return one.night != night.name() && one.night < days_ago(60); });
+  std::erase_if(all_, [&](const Investigation& one) {
+    return one.night != night.name() && std::max(one.night, one.reruns.seen_in) < days_ago(60);
+  });
   for (Investigation& one : all_)
     if (one.ended_in.empty() && one.night < days_ago(14)) {
       one.ended_in = night.name();
@@ -119,14 +120,15 @@ void Investigations::add_new_failures(const Configuration& row, const NightCompa
   add_compile_error(row);
   std::vector<const NightlyCase*> failures;
   if (row.kind == kCasesKind) failures = comparison.report.cases_with_status(CaseStatus::new_failure);
+  std::erase_if(failures, [](const NightlyCase* one) { return one->findings.front().needs_comparison; });
   const auto is_of_tonight = [&](const Investigation& one) {
     return one.night == night_.name() && one.row.name == row.name && !one.item.empty();
   };
   // A rerun may have shown since that the case is flaky.
   std::erase_if(all_, [&](const Investigation& one) {
-    return is_of_tonight(one) && std::ranges::none_of(failures, [&](const NightlyCase* failed) {
-             return failed->key.name == one.item;
-           });
+    return is_of_tonight(one) && !one.reruns.is_needed &&
+           std::ranges::none_of(failures,
+                                [&](const NightlyCase* failed) { return failed->key.name == one.item; });
   });
   std::ranges::stable_sort(failures, {}, [](const NightlyCase* one) {
     const StoredFinding& finding = one->findings.front().finding;
@@ -136,7 +138,8 @@ void Investigations::add_new_failures(const Configuration& row, const NightCompa
     if (std::ranges::none_of(all_, [&](const Investigation& one) {
           return is_of_tonight(one) && one.item == failed->key.name;
         }))
-      all_.push_back(investigation_of(night_, row, comparison, *failed));
+      all_.push_back(investigation_of(night_, row, comparison, *failed, failed->findings.front()));
+  if (row.kind == kCasesKind) add_rerun_comparisons(row, comparison);
   save();
 }
 
@@ -148,11 +151,18 @@ void Investigations::investigate(Investigation& one) {
   one.remark.clear();
   while (night_.children.has_time() && one.ended_in.empty()) {
     night_.require_free_space();
+    // One failure on the base does not show that the change is as good.
+    if (!night_.base().empty() && !one.item.empty() && one.search.count(kGoodEnd, kTrialBad) > 0)
+      one.reruns.is_needed = true;
+    if (one.reruns.is_needed && one.reruns.verdict == RerunVerdict::open) {
+      continue_rerun_comparison(one, trials);
+      continue;
+    }
     const SearchStep step = next_search_step(one.search, trials.tree(), suspects);
     if (step.kernel.empty()) {
       one.culprit = step.culprit;
       one.remark = step.remark;
-      if (!one.culprit.empty() && one.remark.empty() && !one.older_findings.empty())
+      if (!one.culprit.empty() && one.remark.empty() && !one.older_findings.empty() && !one.reruns.is_needed)
         one.remark = "the case has failed in another way before, which may have hidden this finding";
       one.is_on_good_kernel = step.is_on_good_kernel;
       if (!step.needs_patch_bisection || trials.bisect_patches()) one.ended_in = night_.name();

@@ -4,6 +4,7 @@
 
 #include "commands/nightly/culprit_search.h"
 #include "commands/nightly/night_comparison.h"
+#include "commands/nightly/rerun_comparison.h"
 
 namespace o2lab {
 
@@ -24,10 +25,24 @@ struct Investigation {
   std::string ended_in;         ///< the night of the result; empty while the search continues
   std::string culprit, remark;
   bool is_on_good_kernel = false;
+  RerunComparison reruns;
+
+  bool is_about(const std::string& configuration, const std::string& name,
+                const FindingStanding& standing) const;
+  /// False while the finding keeps its excuse.
+  bool is_reported() const {
+    return !reruns.is_needed || (!reruns.reported_in.empty() && reruns.verdict != RerunVerdict::alike);
+  }
 };
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Investigation, night, row, item, flavour, seed, finding, bug,
-                                   older_findings, saved_kernels, search, patch_bisection, command, ended_in,
-                                   culprit, remark, is_on_good_kernel)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Investigation, night, row, item, flavour, seed, finding, bug,
+                                                older_findings, saved_kernels, search, patch_bisection,
+                                                command, ended_in, culprit, remark, is_on_good_kernel, reruns)
+
+Investigation investigation_of(const Night& night, const Configuration& row,
+                               const NightComparison& comparison, const NightlyCase& failed,
+                               const FindingStanding& standing);
+
+class InvestigationTrials;
 
 class Investigations {
  public:
@@ -35,6 +50,8 @@ class Investigations {
 
   /// Adds the new failures of a configuration, and its compile error, unless they are already there.
   void add_new_failures(const Configuration& row, const NightComparison& comparison);
+  /// Replaces what the history says about each finding with the verdict of its reruns.
+  void apply_rerun_verdicts(const Configuration& row, NightComparison& comparison);
   /// Continues the open searches, oldest first, until the time is up. `configuration` limits them to the
   /// first few of that configuration, so that one bad commit leaves time for the other configurations.
   void run(const std::string& configuration = "");
@@ -43,6 +60,9 @@ class Investigations {
 
  private:
   void add_compile_error(const Configuration& row);
+  void add_rerun_comparisons(const Configuration& row, const NightComparison& comparison);
+  /// Runs the next trials, or ends the comparison. Only the verdict `worse` leaves the investigation open.
+  void continue_rerun_comparison(Investigation& one, InvestigationTrials& trials);
   void investigate(Investigation& one);
   void save() const;
 

@@ -58,6 +58,17 @@ NightRun items_as_run(const Night& night, const Configuration& row) {
   return out;
 }
 
+/// A finding that the base has too may be much more frequent with the change.
+void request_comparisons_with_base(NightlyCase& one) {
+  const FailureRate& base = one.earlier_failure_rate;
+  for (FindingStanding& finding : one.findings)
+    if (finding.occurred_before && finding.novelty != Novelty::is_new &&
+        (!finding.is_excused || (!finding.bug.empty() && finding.can_continue && base.failed < base.ran))) {
+      finding.needs_comparison = true;
+      finding.last_good_run_id = one.run_failure_rates.front().run_id;
+    }
+}
+
 /// `baseline` may be `history`.
 NightComparison compare_night_runs(const std::vector<NightRun>& runs, RunHistory& history,
                                    RunHistory& baseline) {
@@ -79,6 +90,7 @@ NightComparison compare_night_runs(const std::vector<NightRun>& runs, RunHistory
   out.earlier = baseline.earlier_cases(before, kComparedRuns);
   out.report = build_nightly_report(latest, out.tonight, out.earlier, baseline.kernel_reports_before(before),
                                     AcceptedCosts(repository_root()), recorded_bug_rate);
+  if (&baseline != &history) std::ranges::for_each(out.report.cases, request_comparisons_with_base);
   for (const NightlyCase& one : out.report.cases)
     for (const FindingStanding& finding : one.findings)
       if (!out.kernels.contains(finding.last_good_run_id))

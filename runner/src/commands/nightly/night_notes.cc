@@ -9,7 +9,6 @@
 #include "commands/nightly/night_accelerators.h"
 #include "commands/nightly/nightly_report_html.h"
 #include "commands/nightly/nightly_report_text.h"
-#include "stats/moved_finding.h"
 
 namespace o2lab {
 
@@ -36,8 +35,11 @@ class ConfigurationNotes {
     entry_["has_news"] = false;
     entry_["problems"] = entry_["gaps"] = nlohmann::json::array();
     entry_["comparison"] = "";
-    const NightComparison comparison = compare_configuration(night_, row_);
-    if (!row_.is_planned) investigations.add_new_failures(row_, comparison);
+    NightComparison comparison = compare_configuration(night_, row_);
+    if (!row_.is_planned) {
+      investigations.add_new_failures(row_, comparison);
+      investigations.apply_rerun_verdicts(row_, comparison);
+    }
     entry_.emplace("open", nlohmann::json::object());
     for (const StoredCase& one : comparison.tonight)
       if (one.has_verdict()) entry_["open"].erase(one.name);
@@ -170,15 +172,15 @@ class ConfigurationNotes {
     }
     for (const FindingStanding& standing : one.findings) {
       const auto search =
-          std::find_if(investigations.rbegin(), investigations.rend(), [&](const Investigation& other) {
-            return other.row.name == row_.name && other.item == name &&
-                   is_same_finding(other.finding, standing.finding) && other.bug == standing.bug;
-          });
+          std::find_if(investigations.rbegin(), investigations.rend(),
+                       [&](const Investigation& other) { return other.is_about(row_.name, name, standing); });
       const bool has_search = search != investigations.rend();
-      // A case with random steps meets a known bug only now and then.
-      if (standing.novelty == Novelty::known ||
-          (has_search && !standing.bug.empty() && search->is_on_good_kernel))
-        continue;
+      if (standing.novelty == Novelty::known) {
+        if (!standing.needs_comparison) continue;
+        return add(Topic::remark,
+                   fmt::format("{}: excused, but not compared with the last kernel without it: {}", name,
+                               standing.finding.summary));
+      }
       const std::string under_tcg = tcg_rerun_suffix(night_, row_, name, standing.finding.id);
       const std::string text =
           fmt::format("{} ({}){}", standing.finding.summary, standing.explanation, under_tcg);
@@ -191,9 +193,7 @@ class ConfigurationNotes {
           has_search && !search->culprit.empty() ? "; caused by " + search->culprit : "", under_tcg);
       keep_open(one.key.name, true, continuing);
       if (standing.novelty != Novelty::is_new) return add(Topic::still_failing, continuing);
-      if (!has_base || !has_search || !search->is_on_good_kernel)
-        return add(Topic::new_failure, fmt::format("{}: new: {}", name, text));
-      add(Topic::still_failing, continuing);
+      return add(Topic::new_failure, fmt::format("{}: new: {}", name, text));
     }
   }
 

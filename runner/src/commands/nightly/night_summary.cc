@@ -66,8 +66,11 @@ NightSummary write_night_report(Night& night) {
     }
   }
   for (const Investigation& one : investigations.all())
-    if ((one.ended_in.empty() || one.ended_in == night.name()) &&
-        !(one.is_on_good_kernel && !one.bug.empty()))
+    if ((one.ended_in.empty() || one.ended_in == night.name()) && one.is_reported() &&
+        std::ranges::none_of(out.investigations, [&](const Investigation& other) {
+          return one.reruns.is_needed && other.row.name == one.row.name && other.item == one.item &&
+                 other.culprit == one.culprit;
+        }))
       out.investigations.push_back(one);
   std::ranges::stable_sort(out.investigations, {},
                            [](const Investigation& one) { return one.culprit.empty(); });

@@ -57,6 +57,9 @@ struct NightlyCase {
   bool is_new = false;  ///< the case needs attention, and the previous nightly report did not show this
 };
 
+/// Sets the status of a case from its most urgent finding.
+void classify_by_finding(NightlyCase& nightly_case, const FindingStanding& standing);
+
 /// A significant change of one measured duration of a case, with the measurements from all runs.
 struct DurationChange {
   struct Run {

@@ -89,18 +89,6 @@ FailureRate overall_failure_rate(const NightlyCase& nightly_case) {
           nightly_case.latest_failure_rate.failed + nightly_case.earlier_failure_rate.failed};
 }
 
-void classify_by_finding(NightlyCase& nightly_case, const FindingStanding& standing) {
-  constexpr CaseStatus kStatusByNovelty[] = {CaseStatus::new_failure, CaseStatus::still_failing,
-                                             CaseStatus::flaky, CaseStatus::known_failure};
-  nightly_case.status = kStatusByNovelty[static_cast<size_t>(standing.novelty)];
-  nightly_case.is_new = standing.novelty == Novelty::is_new;
-  nightly_case.explanation = standing.explanation;
-  const std::vector<RunFailureRate>& runs = nightly_case.run_failure_rates;
-  if (const auto since = std::ranges::find(runs, standing.since_run_id, &RunFailureRate::run_id);
-      since != runs.end())
-    nightly_case.status_change_run_index = static_cast<size_t>(since - runs.begin());
-}
-
 /// Lost data is never called flaky, and a later pass on the same kernel is not a fix.
 void reclassify_after_data_loss(NightlyCase& nightly_case, const CaseHistory& results) {
   constexpr ptrdiff_t kMinReliableLosses = 3;
@@ -196,6 +184,18 @@ const StoredCase& result_to_link_in_report(const CaseHistory& results, CaseStatu
 }
 
 }  // namespace
+
+void classify_by_finding(NightlyCase& nightly_case, const FindingStanding& standing) {
+  constexpr CaseStatus kStatusByNovelty[] = {CaseStatus::new_failure, CaseStatus::still_failing,
+                                             CaseStatus::flaky, CaseStatus::known_failure};
+  nightly_case.status = kStatusByNovelty[static_cast<size_t>(standing.novelty)];
+  nightly_case.is_new = standing.novelty == Novelty::is_new;
+  nightly_case.explanation = standing.explanation;
+  const std::vector<RunFailureRate>& runs = nightly_case.run_failure_rates;
+  if (const auto since = std::ranges::find(runs, standing.since_run_id, &RunFailureRate::run_id);
+      since != runs.end())
+    nightly_case.status_change_run_index = static_cast<size_t>(since - runs.begin());
+}
 
 const char* name_of(CaseStatus status) {
   switch (status) {

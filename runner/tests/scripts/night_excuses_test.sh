@@ -1,0 +1,51 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Tests that neither a known bug nor a failing base hides a regression from a nightly run. Needs no VM.
+set -euo pipefail
+
+# shellcheck source=runner/tests/lib/lib.sh
+source "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=runner/tests/lib/nightly_lib.sh
+source "$(dirname "$0")/../lib/nightly_lib.sh"
+echo 'main | cases | KERNEL | |' >"$tmp/table"
+export KERNEL_SRC=$linux FAIL_ON=continuing KEEP_NIGHTS=all
+
+# night SUBJECT CODE REGEX [FILE=TEXT…]: tests one more commit.
+night() {
+  commit "$1" "${@:4}"
+  nightly "$1" "$2" "$3"
+}
+quiet=': nothing new$'
+
+night 'all cases pass' 0 "$quiet"
+night 'a bug returns' 1 'a bug returns.* breaks A.One; 1 new failure$' A.One=known
+night 'the returned bug stays red' 1 'A.One: still failing: .*caused by .*a bug returns'
+
+rm -r "$nights"
+night 'one case has a known bug' 0 "$quiet" A.One= A.Three=known
+night 'the known bug stays as it is' 0 "$quiet"
+check 'a steady known bug costs no rerun' test "$(wc -l <"$fake/ran")" = 3
+night 'the symptom spreads' 1 'spreads.* breaks A.One; 1 new failure$' A.One=known
+rm -r "$nights/history"
+night 'the spread stays red when the history has no pass' 1 'nothing new; 1 still failing$'
+printf '%s\n' '[[expected]]' 'case = "A.One"' 'reason = "r"' 'link = "l"' 'expires = 2099-01-01' >"$tmp/accepted.toml"
+echo "main | cases | KERNEL | | --expected $tmp/accepted.toml" >"$tmp/table"
+night 'accepting one failure keeps the known bugs' 0 "$quiet"
+night 'the excused finding changes' 1 'changes.* breaks A.Three; 1 new failure$' A.Three=changed
+night 'the changed finding stays red' 1 'nothing new; 1 still failing$'
+night 'the changed finding is still red' 1 'nothing new; 1 still failing$'
+night 'the change is reverted' 0 "$quiet" A.Three=known
+echo known >"$fake/A.Two"
+night 'the last good kernel has the finding too' 0 "$quiet"
+check 'that was shown by reruns' grep -q 'good:A.Two' "$fake/ran"
+night 'the finding stays excused' 0 "$quiet"
+check 'the reruns are not repeated' test "$(wc -l <"$fake/ran")" = 3
+echo changed >"$fake/A.Two"
+nightly 'an unchanged kernel has nothing new' 0 "$quiet"
+rm "$fake/A.Two"
+
+export KERNEL_BASE=HEAD^ FAIL_ON=new
+commit 'a rare failure' A.One=rare-timeout A.Three=
+night 'a change makes the failure of its base certain' 1 '^main: A.One: new: .* reruns have this finding' A.One=timeout
+night 'a change fails like its base' 0 '^main: A.One: also on the base'
+summary
