@@ -48,4 +48,15 @@ export KERNEL_BASE=HEAD^ FAIL_ON=new
 commit 'a rare failure' A.One=rare-timeout A.Three=
 night 'a change makes the failure of its base certain' 1 '^main: A.One: new: .* reruns have this finding' A.One=timeout
 night 'a change fails like its base' 0 '^main: A.One: also on the base'
+
+unset KERNEL_BASE KERNEL_SRC
+export SUITES=$tmp/suites
+mkdir -p "$SUITES/pjdfstest"
+install -D /dev/null "$tree/cases/bugs/failing-bug/bug.toml"
+printf '%s\n' 'suites | suites | stock | | pjdfstest' 'bugs | bugs | stock | |' >"$tmp/table"
+echo '{"bad": {"shown": 1, "other_failures": 1}}' >"$fake/reproduction"
+echo timeout | tee "$fake/A.Suite" >"$fake/A.Bug"
+nightly 'the failed test of a suite counts once' 1 ': 2 new failures$' --dir "$tmp/kinds"
+echo damage >"$fake/A.Bug"
+nightly 'the other failures of a reproducer are told apart' 1 '^bugs: failing-bug: new: audit fsck_clean' --dir "$tmp/kinds"
 summary

@@ -32,6 +32,16 @@ void store_night_runs(RunHistory& history, const std::vector<NightRun>& runs) {
   }
 }
 
+std::vector<Finding> failures_in_last_run_of(const Night& night, const ItemResult& item) {
+  std::vector<Finding> out;
+  // The directory of an item is named like its log.
+  if (const std::vector<NightRun> runs = runs_in((night.options.dir / item.link).replace_extension());
+      !runs.empty())
+    for (const CaseResult& one : runs.back().run.cases)
+      if (one.failed()) std::ranges::move(failures_of(one), std::back_inserter(out));
+  return out;
+}
+
 /// Returns the items of a kind other than `cases` as the cases of one run, so that the same rule judges them.
 NightRun items_as_run(const Night& night, const Configuration& row) {
   NightRun out{night.dir_of(row), {}};
@@ -51,8 +61,18 @@ NightRun items_as_run(const Night& night, const Configuration& row) {
     one.host_time = std::chrono::seconds(item.seconds);
     for (const Verdict verdict : {Verdict::fail, Verdict::skip, Verdict::error})
       if (item.result == name_of(verdict)) one.verdict = verdict;
+    const std::vector<Finding> failures =
+        one.verdict == Verdict::fail ? failures_in_last_run_of(night, item) : std::vector<Finding>();
+    // The failed cases of a suite or sweep are judged one by one, and the item adds nothing to them.
+    if (item_kind_of(row).has_runs && !failures.empty()) {
+      one.verdict = Verdict::pass;
+      continue;
+    }
     for (const std::string& text : item.findings)
-      one.messages.push_back({.text = text, .kind = FindingKind::check});
+      if (text.starts_with(kFailsInAnotherWay) && !failures.empty())
+        one.messages.insert(one.messages.end(), failures.begin(), failures.end());
+      else
+        one.messages.push_back({.text = text, .kind = FindingKind::check});
     if (one.messages.empty() && !item.reason.empty()) one.messages.push_back({item.reason});
   }
   return out;

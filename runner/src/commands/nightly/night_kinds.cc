@@ -95,7 +95,7 @@ std::vector<std::string> bug_findings(const fs::path& results) {
   if (counts["good"]["shown"] > 0) out.emplace_back("the bug reproduces on its good kernel");
   for (const char* kernel : {"good", "bad"})
     if (counts[kernel]["other_failures"] > 0)
-      out.push_back(fmt::format("the case fails in another way on the {} kernel", kernel));
+      out.push_back(fmt::format("{} on the {} kernel", kFailsInAnotherWay, kernel));
   if (counts["bad"]["shown"] == 0) out.emplace_back(kBugNotReproduced);
   return out;
 }

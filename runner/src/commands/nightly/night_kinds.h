@@ -9,6 +9,9 @@ namespace o2lab {
 /// All cases of a configuration share one run; see night_cases.h.
 inline constexpr const char* kCasesKind = "cases";
 
+/// Starts the finding of an item that stands for the failures in the item's last run.
+inline constexpr const char* kFailsInAnotherWay = "the case fails in another way";
+
 struct ItemCommand {
   ChildCommand command = {};
   std::string skip_reason = {};  ///< if it is not empty, nothing runs
