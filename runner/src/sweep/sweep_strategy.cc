@@ -132,7 +132,11 @@ void SweepStrategy::on_result(const Trial& trial, CaseResult& result) {
 
 void SweepStrategy::on_recording(const CaseSpec& scenario, const nlohmann::json& output, CaseResult& result) {
   if (result.verdict != Verdict::pass) {
+    constexpr int kMaxRecordings = 3;
     excuse_known_bugs(scenario, result);
+    if (result.failed_as_expected() && ++excused_recordings_[scenario.name] < kMaxRecordings)
+      return queue_.push_back(
+          {Task::Kind::record, static_cast<size_t>(&scenario - options_.scenarios.data())});
     fmt::print(options_.out, "{} has no points, because it does not pass without a death: {}\n",
                scenario.name, first_line(result.reason()));
     return;
@@ -228,6 +232,9 @@ Strategy::Conclusion SweepStrategy::conclude(WorkerPool& pool) {
   if (options_.only_lists ? state_.points.empty()
                           : count(PointOutcome::passed) + count(PointOutcome::known) == 0)
     out.code = 4;
+  // A known bug excuses the failure of a recording, but not the loss of all points of its scenario.
+  for (const auto& [scenario, recordings] : excused_recordings_)
+    if (!state_.recorded_events.contains(scenario)) out.code = 4;
   if (std::ranges::count(cases, Verdict::error, &CaseResult::verdict) > 0) out.code = 3;
   if (has_unusable_scenario_) out.code = 2;
   if (!state_.findings.empty() ||
@@ -244,7 +251,7 @@ Strategy::Conclusion SweepStrategy::conclude(WorkerPool& pool) {
   if (count(PointOutcome::not_run) > 0 || !pool.stop_reason().empty())
     out.remark = fmt::format("to continue: {} {}", invoked_program_name(),
                              shell_line({"sweep", "--resume", run_dir_.native()}));
-  else if (out.code == 4 && state_.points.empty())
+  else if (out.code == 4 && state_.points.empty() && excused_recordings_.empty())
     out.remark = "no point was selected: --list without --points shows the points";
   return out;
 }

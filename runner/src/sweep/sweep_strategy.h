@@ -57,6 +57,7 @@ class SweepStrategy : public Strategy {
   std::map<unsigned, Task> running_;  ///< by Trial::repetition
   unsigned trial_count_ = 0;
   int errors_in_a_row_ = 0;
+  std::map<std::string, int> excused_recordings_;  ///< by scenario
   bool has_unusable_scenario_ = false;
   const WorkerPool* pool_ = nullptr;
   ActivityLine status_line_;

@@ -62,11 +62,18 @@ class SweepStrategyTest : public StrategyTest {
     SweepStrategy::Options options{.scenarios = {fake_case("S").spec},
                                    .position = SweepPosition(dir_.path() / "position")};
     options.kernel.info = nlohmann::json::object();
+    Bug bug;
+    bug.id = "bug";
+    bug.case_name = "Fake.S";
+    bug.symptom.finding_regex = "waited";
+    if (excused_recordings_ > 0)
+      options.known.excuse_known_bugs([bug](const std::string&) { return KernelBugs{{bug}}; });
     SweepStrategy strategy(run_, state, options);
     FakeWorkerPool& pool = make_pool([&](const Trial& trial) {
       if (trial.as.empty() && has_section_)
         write_file(sweep_trial_file(run_dir_, trial.repetition),
                    nlohmann::json{{"points", derive_points(recording(), {})}, {"events", 10}}.dump());
+      if (excused_recordings_-- > 0) return timed_out();
       if (trial.as == "S/commit") return commit_result_;
       return wildcard_matches(failing, trial.as) ? timed_out() : passed();
     });
@@ -78,8 +85,18 @@ class SweepStrategyTest : public StrategyTest {
   RunOptions run_;
   bool has_section_ = true;
   CaseResult commit_result_ = skipped_by_its_body();
+  int excused_recordings_ = 0;
   int code_ = -1;
 };
+
+TEST_F(SweepStrategyTest, RecordsAgainAfterAKnownBug) {
+  excused_recordings_ = 2;
+  EXPECT_EQ(sweep("none").size(), 3U + 5U);
+  EXPECT_EQ(code_, 0);
+  excused_recordings_ = 3;
+  EXPECT_EQ(sweep("none").size(), 3U);
+  EXPECT_EQ(code_, 4);
+}
 
 TEST_F(SweepStrategyTest, MergesEqualFailuresAndRepeatsTheFirst) {
   EXPECT_EQ(sweep("*nth*"),

@@ -141,7 +141,8 @@ int sweep_command(Args& args) {
       R"(Records the messages and disk writes of each scenario, and repeats the scenario with a node that dies at
 each of them. Failures are merged by cause, repeated, and written to findings/NAME/ in the run directory.
 GTEST_TOTAL_SHARDS and GTEST_SHARD_INDEX give each host other points.
-Exit: 0 no failures but those of known bugs, 1 a new finding, 3 host error, 4 no point was reached.
+Exit: 0 no failures but those of known bugs, 1 a new finding, 3 host error, 4 no point was reached,
+or a known bug has failed all three recordings of a scenario.
   o2lab sweep --budget 30m
   o2lab sweep Recovery --kernel debian --points 'FINALIZE*'
   o2lab run results/latest/findings/NAME/steps.sh)");
