@@ -6,7 +6,8 @@
 namespace o2lab {
 namespace {
 
-const CaseOption kPoisonFreedMemory = [](CaseSpec& spec) { spec.extra_cmdline = "slub_debug=P"; };
+// The oops leaves osb_lock held. Without a panic, further reports follow, which the symptom does not cover.
+const CaseOption kPoisonFreedMemory = [](CaseSpec& spec) { spec.extra_cmdline = "slub_debug=P oops=panic"; };
 
 LAB_CASE(Bug, FsStateAfterRecovery, Nightly(), Nodes(1), kPoisonFreedMemory,
          Guards("reading fs_state in debugfs during an umount does not access freed memory")) {
