@@ -3,6 +3,8 @@
 // refused call must return its errno and change nothing.
 #include <gtest/gtest.h>
 
+#include "base/case_skipped.h"
+#include "base/strings.h"
 #include "caseapi/lab.h"
 #include "stack/o2cb_script.h"
 
@@ -237,6 +239,52 @@ LAB_CASE(
   EXPECT_EQ(a.unlink(2), "ok, A 2 down, global 2 down");
   EXPECT_EQ(lab.o2cb().connected_nodes(lab.node(1)), NodeSet{})
       << "rm returned before the connection was closed";
+}
+
+LAB_CASE(
+    MembershipUser, OwnLinkChangesNoConnection, Nightly(), Nodes(1), Until(Ready::o2cb), UserMode(),
+    Part("10"),
+    Guards(
+        "o2net changes the state of a connection for the link of a peer, but never for the node's own link")) {
+  Node& node = lab.node(1);
+  lab.add_nodes(node, 2, 2);
+  UserRegion region = lab.region(node, "A");
+  ASSERT_EQ(region.make(), "ok");
+  node.sh(
+      "echo allow | tee /sys/fs/o2cb/logmask/CONN /sys/fs/o2cb/logmask/TCP; echo links follow >/dev/kmsg");
+  for (const int number : {1, 2}) {
+    ASSERT_EQ(region.link(number), fmt::format("ok, A {0} up, global {0} up", number));
+    ASSERT_EQ(region.unlink(number), fmt::format("ok, A {0} down, global {0} down", number));
+  }
+  const std::string log = node.sh(
+      "echo off | tee /sys/fs/o2cb/logmask/CONN /sys/fs/o2cb/logmask/TCP; dmesg | tac | sed '/links follow/q'");
+  if (!contains(log, " node 2 sc: "))
+    throw CaseSkipped("o2net logs no states: enable CONFIG_OCFS2_DEBUG_MASKLOG");
+  EXPECT_FALSE(contains(log, " node 1 sc: ")) << "o2net has changed the connection of node 1 to itself";
+}
+
+LAB_CASE(MembershipUser, RefusedLinkDoesNotWaitForAnEviction, Nightly(), Nodes(2), UserMode(), Part("10"),
+         Guards("a link that is refused returns at once, even while another region evicts a node")) {
+  Node& node = lab.node(1);
+  UserRegion volume = lab.region(node, lab.o2cb().uuid()), other = lab.region(node, "A");
+  ASSERT_EQ(other.make(), "ok");
+  ASSERT_EQ(other.link(1), "ok, A 1 up");
+  lab.kill(lab.node(2));
+  // The eviction sleeps for half a second. The first call of link() only fills the caches.
+  const std::string script = R"(link() { o2work call ln "$1" "$2"; }
+is_evicting() { while read -r line; do case $line in *msleep*) return 0 ;; esac; done </proc/$!/stack; false; }
+link "$1" "$2" >/dev/null
+rm "$0" &
+until is_evicting; do test -e /proc/$!/exe || exit; done
+link "$1" "$2"
+if is_evicting; then echo during the eviction; else echo after the eviction; fi
+wait)";
+  EXPECT_EQ(node.sh(shell_line(
+                {"sh", "-c", script, volume.path("node2"), configfs_node_path(lab, 1), other.path("again")})),
+            "EEXIST\nduring the eviction\n");
+  lab.o2cb().wait_domain(lab.nodes({1}), {1}, Deadline::in(30s));
+  EXPECT_EQ(other.unlink(1), "ok, A 1 down");
+  EXPECT_EQ(other.remove(), "ok");
 }
 
 }  // namespace membership_user_cases
