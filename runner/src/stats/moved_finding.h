@@ -6,9 +6,9 @@
 
 namespace o2lab {
 
-/// Reads the source file of the finding. Returns false if another line has the same text, or if the file is
-/// not available.
-bool has_unique_source_line(const Finding& finding);
+/// Reads the source file of the finding. Returns a marker that matches nothing if another line has the same
+/// text, or if the file is not available.
+std::string masked_source_line_of(const Finding& finding);
 
 /// True if the findings have one FindingId, or differ only in their line number. A case may repeat a check,
 /// for example before and after a crash. Only the line number distinguishes those, so it must then be equal.

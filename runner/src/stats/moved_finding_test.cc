@@ -45,9 +45,16 @@ TEST(MovedFinding, AnotherLineWithTheSameOutputIsNew) {
     EXPECT_EQ(novelty_after(failure_at(3, script), failure_at(1, script)), Novelty::is_new) << script;
 }
 
+TEST(MovedFinding, AnotherLineWithTheSameSummaryIsNew) {
+  const std::string script = "test -e $a\ntest -e $b\n";
+  StoredFinding first = failure_at(1, script).findings.at(0), second = failure_at(2, script).findings.at(0);
+  first.summary = second.summary = "test -e file failed";
+  EXPECT_FALSE(is_same_finding(first, second));
+}
+
 TEST(MovedFinding, MatchesTheRecordOfAnEarlierRelease) {
   nlohmann::json record = failure_at(1, "false\n").findings.at(0);
-  record.erase("is_line_unique");
+  record.erase("source_line");
   EXPECT_TRUE(is_same_finding(record.get<StoredFinding>(), failure_at(2, "true\nfalse\n").findings.at(0)));
 }
 

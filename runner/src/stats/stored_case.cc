@@ -29,7 +29,7 @@ std::vector<StoredFinding> findings_to_store(const CaseResult& result) {
     // Older result files lack Finding::of_data.
     const bool of_data = one.of_data || is_data_audit(one.audit) || is_file_system_error(one, result);
     if (std::ranges::count(out, id, &StoredFinding::id) == 0)
-      out.push_back({std::move(id), summary_of(one), of_data, has_unique_source_line(one)});
+      out.push_back({std::move(id), summary_of(one), of_data, masked_source_line_of(one)});
   }
   std::ranges::stable_sort(out, std::greater(), [](const StoredFinding& one) {
     return std::pair(one.of_data, severity_of(one.id.kind));

@@ -51,10 +51,10 @@ struct FirstSeenKernelReport {
 struct StoredFinding {
   FindingId id;
   std::string summary = {};
-  bool of_data = false;         ///< data is lost or damaged
-  bool is_line_unique = false;  ///< no other line of its source file has the same text
+  bool of_data = false;          ///< data is lost or damaged
+  std::string source_line = {};  ///< see masked_source_line_of(); empty in the records of older releases
 };
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(StoredFinding, id, summary, of_data, is_line_unique)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(StoredFinding, id, summary, of_data, source_line)
 /// Returns at least one finding for the verdict fail, the most severe first, and none for any other verdict.
 std::vector<StoredFinding> findings_to_store(const CaseResult& result);
 
