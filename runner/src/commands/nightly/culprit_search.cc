@@ -63,9 +63,12 @@ std::optional<SearchStep> confirm_ends(const CulpritSearch& search) {
   if (search.good.hash == search.bad.hash && !search.good.hash.empty())
     return SearchStep{.remark =
                           "the kernel has not changed, so the cause is chance, the host, the image or o2lab"};
-  // The finding of a flaky case must show more than once on the good kernel.
+  // The finding of a flaky case must show more than once on the good kernel, and about as often.
   const bool is_flaky = search.usual_rate > 0;
-  if (search.count(kGoodEnd, kTrialBad) >= (is_flaky ? 4 : 1))
+  const int good_failures = search.count(kGoodEnd, kTrialBad);
+  const int good_runs = good_failures + search.count(kGoodEnd, kTrialGood);
+  if (is_flaky ? good_failures >= 4 && 3 * good_failures * (failures + passes) >= 2 * failures * good_runs
+               : good_failures > 0)
     return SearchStep{.remark = "the last good kernel has the finding too", .is_on_good_kernel = true};
   if (!is_untestable(search, kGoodEnd) &&
       search.count(kGoodEnd, kTrialGood) < (is_confirmed ? 2 + 2 * passes : 1))
@@ -113,14 +116,19 @@ class CommitBisection {
       : search_(search),
         commits_(commits),
         suspects_(suspects),
-        copies_(commits.rebased_copies(search.good.commit, search.bad.commit)) {}
+        copies_(commits.rebased_copies(search.good.commit, search.bad.commit)),
+        changed_(copies_.empty() ? std::set<std::string>()
+                                 : commits.changed_patches(search.good.commit, search.bad.commit)) {}
 
   /// `failing` has the trials of the chain's last commit and its descendants. Returns nothing if no commit is
   /// good.
   std::optional<SearchStep> next_step(const Chain& chain, const TrialTally& failing, bool is_branch = false) {
-    // A rebased series may introduce and fix the same finding, so only its end is expected to be good.
+    // A rebased series may introduce and fix the same finding, so the search starts at its end, or else
+    // before an amended patch.
     for (size_t start = chain.size() - 1; start-- > 0;) {
-      if (start > 0 && (!copies_.contains(chain[start]) || copies_.contains(chain[start + 1]))) continue;
+      const std::string& next = chain[start + 1];
+      const bool is_start = copies_.contains(next) ? changed_.contains(next) : copies_.contains(chain[start]);
+      if (start > 0 && !is_start) continue;
       if (start > 0 && !search_.trials.contains(chain[start])) return SearchStep{chain[start]};
       if (std::optional<SearchStep> step =
               bisect({chain.begin() + static_cast<ptrdiff_t>(start), chain.end()}, failing, is_branch))
@@ -203,7 +211,7 @@ class CommitBisection {
   const CulpritSearch& search_;
   CommitGraph& commits_;
   const std::vector<std::string>& suspects_;
-  const std::set<std::string> copies_;
+  const std::set<std::string> copies_, changed_;
 };
 
 }  // namespace

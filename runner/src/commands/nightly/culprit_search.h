@@ -20,6 +20,8 @@ class CommitGraph {
   virtual std::vector<std::string> first_parent_chain(const std::string& good, const std::string& bad) = 0;
   /// Returns the commits of `bad` that a rebase has copied from commits of `good`.
   virtual std::set<std::string> rebased_copies(const std::string& good, const std::string& bad) = 0;
+  /// Returns the commits of `bad` whose patch no commit of `good` has.
+  virtual std::set<std::string> changed_patches(const std::string& good, const std::string& bad) = 0;
   virtual std::vector<std::string> parents_of(const std::string& commit) = 0;
   /// Returns the short hash and the subject.
   virtual std::string title_of(const std::string& commit) = 0;

@@ -37,6 +37,7 @@ class SearchForCulprit : public testing::Test, protected CommitGraph {
     return out;
   }
   std::set<std::string> rebased_copies(const std::string&, const std::string&) override { return copies_; }
+  std::set<std::string> changed_patches(const std::string&, const std::string&) override { return changed_; }
   std::string title_of(const std::string& commit) override { return commit; }
 
   SearchStep run_with_bad(const std::string& commits, unsigned percent = 100) {
@@ -47,7 +48,7 @@ class SearchForCulprit : public testing::Test, protected CommitGraph {
 
   CulpritSearch search_;
   std::string merge_;
-  std::set<std::string> copies_;
+  std::set<std::string> copies_, changed_;
   std::mt19937 random_{1};
 };
 
@@ -102,6 +103,20 @@ TEST_F(SearchForCulprit, StartsAtTheEndOfARebasedSeries) {
   EXPECT_EQ(run_with_bad("efghijlmnopq").culprit, "commit l");
   EXPECT_EQ(run_with_bad("cdefghijklmnopq").culprit, "commit c");
   EXPECT_THAT(run_with_bad("ijklmnopq").remark, HasSubstr("has this commit too"));
+}
+
+TEST_F(SearchForCulprit, StartsBeforeAnAmendedPatch) {
+  for (char commit = 'b'; commit <= 'q'; ++commit) copies_.insert(std::string(1, commit));
+  changed_ = {"o"};
+  EXPECT_EQ(run_with_bad("cdefghijklmopq").culprit, "commit o");
+}
+
+TEST_F(SearchForCulprit, RareFailuresOfTheGoodKernelDoNotExcuseACertainOne) {
+  search_.usual_rate = 0.3;
+  search_.trials = {{kBadEnd, "FFFFFFFFFFFF"}, {kGoodEnd, "ppFppFppFppF"}};
+  EXPECT_FALSE(next_search_step(search_, *this).is_on_good_kernel);
+  search_.trials[kGoodEnd] = "FFpFF";
+  EXPECT_TRUE(next_search_step(search_, *this).is_on_good_kernel);
 }
 
 TEST_F(SearchForCulprit, BlamesNoCommitIfTheEndsDoNotDiffer) {

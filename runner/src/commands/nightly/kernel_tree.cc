@@ -171,6 +171,15 @@ std::set<std::string> KernelTree::rebased_copies(const std::string& good, const 
   return out;
 }
 
+std::set<std::string> KernelTree::changed_patches(const std::string& good, const std::string& bad) {
+  const std::string range = good + "..." + bad;
+  if (!changed_patches_.contains(range))
+    changed_patches_.emplace(
+        range, query({"rev-list", "--cherry-pick", "--right-only", "--no-merges", range, "--"}));
+  const std::vector<std::string>& commits = changed_patches_.at(range);
+  return {commits.begin(), commits.end()};
+}
+
 std::vector<std::string> KernelTree::parents_of(const std::string& commit) {
   return query({"rev-parse", commit + "^@"});
 }

@@ -31,6 +31,7 @@ class KernelTree : public CommitGraph {
 
   std::vector<std::string> first_parent_chain(const std::string& good, const std::string& bad) override;
   std::set<std::string> rebased_copies(const std::string& good, const std::string& bad) override;
+  std::set<std::string> changed_patches(const std::string& good, const std::string& bad) override;
   std::vector<std::string> parents_of(const std::string& commit) override;
   std::string title_of(const std::string& commit) override;
 
@@ -45,6 +46,8 @@ class KernelTree : public CommitGraph {
   Night& night_;
   fs::path source_, dir_;
   std::optional<std::string> url_;
+  /// By range, because patch IDs are slow to compute.
+  std::map<std::string, std::vector<std::string>> changed_patches_;
 };
 
 /// Throws ErrorKind::input if --git would overwrite a directory of the user.

@@ -142,11 +142,14 @@ class NightActions {
         fail(ErrorKind::input,
              "--base {}: no such commit: give a git tree that has it as KERNEL_SRC or --git", options_.base);
       // A CI job fetches only the two commits, and gets the right base from its server.
-      if (const std::string fork = tree.merge_base_with(base); !fork.empty())
-        base = fork;
-      else
+      if (const std::string fork = tree.merge_base_with(base); fork.empty())
         fmt::print("== --base {}: the tree has no merge base, so that commit itself is the base\n",
                    options_.base);
+      else if (fork != base && tree.changed_files(fork).empty())
+        fmt::print("== --base {}: the tree equals the merge base, so that commit itself is the base\n",
+                   options_.base);
+      else
+        base = fork;
       table = rows_concerned_by(table, tree.changed_files(base));
       if (table.empty())
         fail(ErrorKind::input, "--base: every configuration has its own KERNEL_SRC: use another table");
