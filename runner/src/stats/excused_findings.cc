@@ -47,6 +47,8 @@ void classify_excused(FindingStanding& out, FindingInRuns runs, double rate, boo
     if (!is_reproducer && gone > 0) rate = std::min(rate, total_rate_of(runs.first(gone)).fraction());
     // The earlier kernel had the bug, so this case may meet it at any rate.
     if (!is_reproducer && context.shown_bugs.contains({runs[since - 1].kernel, out.bug})) rate = 0;
+    // The same kernel has also run without the finding.
+    if (out.bug.empty() && runs[since - 1].kernel == runs[since].kernel) rate = 0;
     const auto is_evident_in = [&](size_t end) {
       const int64_t shown = total_rate_of(runs.subspan(since, end - since)).failed;
       return shown > 0 && (std::pow(1 - rate, static_cast<double>(absent)) <= kMaxChance ||

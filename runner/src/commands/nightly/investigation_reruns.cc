@@ -26,6 +26,10 @@ void apply_rerun_verdict(const Night& night, RerunComparison& reruns, const Nigh
                                        reruns.bad_failures, reruns.pairs, reruns.good_failures);
   } else if (reruns.verdict == RerunVerdict::alike) {
     standing.novelty = std::max(standing.novelty, standing.is_excused ? Novelty::known : Novelty::continuing);
+  } else if (reruns.verdict == RerunVerdict::too_rare && reruns.bad_failures == 0 && standing.is_excused &&
+             !standing.finding.of_data && standing.novelty < Novelty::flaky) {
+    standing.novelty = Novelty::flaky;
+    standing.explanation = fmt::format("none of {} reruns has this excused finding", reruns.pairs);
   } else if (is_excused_by_base && is_undecided &&
              result.earlier_failure_rate.fraction() < result.latest_failure_rate.fraction()) {
     standing.novelty = Novelty::is_new;
@@ -60,9 +64,13 @@ void Investigations::add_rerun_comparisons(const Configuration& row, const Night
         added.ended_in = night_.name();
       }
       const auto makes_it_redundant = [&](const Investigation& one) {
+        // No later kernel can be worse than a good kernel that always has the finding.
+        const bool covers_later_kernels =
+            one.reruns.verdict == RerunVerdict::alike && one.reruns.good_failures == one.reruns.pairs;
         return one.reruns.is_needed && one.is_about(row.name, added.item, standing) &&
                (one.ended_in.empty() || one.reruns.is_unfixed_regression() ||
-                one.search.good.hash == added.search.good.hash);
+                (one.search.good.hash == added.search.good.hash &&
+                 (covers_later_kernels || one.search.bad.hash == added.search.bad.hash)));
       };
       if (std::ranges::none_of(all_, makes_it_redundant)) all_.push_back(std::move(added));
     }
@@ -78,9 +86,10 @@ void Investigations::continue_rerun_comparison(Investigation& one, Investigation
   } else {
     one.ended_in = night_.name();
     one.is_on_good_kernel = reruns.verdict == RerunVerdict::alike;
-    one.remark = one.is_on_good_kernel                      ? "the last good kernel has the finding too"
-                 : reruns.verdict == RerunVerdict::too_rare ? "the finding is too rare to bisect"
-                                                            : "the reruns gave no verdict, or other failures";
+    one.remark = one.is_on_good_kernel ? "the last good kernel has the finding too"
+                 : reruns.verdict == RerunVerdict::too_rare
+                     ? "the reruns do not show whether the kernels differ"
+                     : "the reruns gave no verdict, or other failures";
   }
   save();
 }

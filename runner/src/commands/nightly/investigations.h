@@ -31,7 +31,8 @@ struct Investigation {
                 const FindingStanding& standing) const;
   /// False while the finding keeps its excuse.
   bool is_reported() const {
-    return !reruns.is_needed || (!reruns.reported_in.empty() && reruns.verdict != RerunVerdict::alike);
+    return !reruns.is_needed || reruns.verdict == RerunVerdict::worse ||
+           (!reruns.reported_in.empty() && reruns.verdict != RerunVerdict::alike);
   }
 };
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Investigation, night, row, item, flavour, seed, finding, bug,

@@ -46,6 +46,7 @@ class ConfigurationNotes {
     add_build_notes();
     for (const std::string& text : accelerator_remarks(night_, row_)) add(Topic::remark, text);
     for (const NightlyCase& one : comparison.report.cases) add_case(one, investigations.all());
+    add_late_verdicts(investigations.all());
     add_changes(comparison.report);
     add_gaps();
     add_lack_of_time();
@@ -195,6 +196,15 @@ class ConfigurationNotes {
       if (standing.novelty != Novelty::is_new) return add(Topic::still_failing, continuing);
       return add(Topic::new_failure, fmt::format("{}: new: {}", name, text));
     }
+  }
+
+  /// A comparison may end in a night whose own run does not have the finding.
+  void add_late_verdicts(const std::vector<Investigation>& investigations) {
+    for (const Investigation& one : investigations)
+      if (one.row.name == row_.name && one.night != night_.name() && one.ended_in == night_.name() &&
+          one.reruns.is_unfixed_regression() && one.reruns.reported_in.empty())
+        add(Topic::new_failure, fmt::format("{}: new: {} (shown by reruns of the kernel of {})", one.item,
+                                            one.finding.summary, one.night));
   }
 
   void add_changes(const NightlyReport& report) {

@@ -19,12 +19,13 @@ std::string verdicts_on(const CulpritSearch& search, const char* end) {
 RerunVerdict verdict_after_pairs(int pairs, int bad, int good) {
   constexpr int kPairsIfEqual = 3, kPairsIfAbsent = 5, kPairsIfSimilar = 10, kMaxPairs = 24;
   if (bad > good && fisher_exact_p_value(bad, pairs, good, pairs) <= kMaxChance) return RerunVerdict::worse;
-  const int needed = bad == 0              ? kPairsIfAbsent
-                     : good >= bad         ? kPairsIfEqual
-                     : 3 * good >= 2 * bad ? kPairsIfSimilar
-                                           : kMaxPairs;
+  const bool is_similar = good > 0 && 3 * good >= 2 * bad;
+  const int needed = bad == 0        ? kPairsIfAbsent
+                     : good == pairs ? kPairsIfEqual
+                     : is_similar    ? kPairsIfSimilar
+                                     : kMaxPairs;
   if (pairs < needed) return RerunVerdict::open;
-  return good > 0 ? RerunVerdict::alike : RerunVerdict::too_rare;
+  return is_similar ? RerunVerdict::alike : RerunVerdict::too_rare;
 }
 
 }  // namespace

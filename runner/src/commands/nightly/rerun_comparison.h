@@ -12,7 +12,7 @@ enum class RerunVerdict {
   open,
   worse,     ///< the finding is significantly more frequent on the bad kernel
   alike,     ///< the good kernel has the finding about as often
-  too_rare,  ///< the good kernel has not shown the finding, but that may be chance
+  too_rare,  ///< the good kernel has shown the finding less often or never, but that may be chance
   untested
 };
 NLOHMANN_JSON_SERIALIZE_ENUM(RerunVerdict, {{RerunVerdict::open, "open"},

@@ -34,6 +34,21 @@ TEST(RerunComparison, MuchHigherRateIsARegression) {
   EXPECT_GE(count_worse(0.3, 1), 900);
 }
 
+TEST(RerunComparison, AlikeNeedsSimilarRatesInEnoughPairs) {
+  const auto verdict_of = [](const std::string& bad, const std::string& good) {
+    CulpritSearch search;
+    search.trials[kBadEnd] = kTrialBad + bad;
+    search.trials[kGoodEnd] = good;
+    RerunComparison reruns;
+    reruns.advance(search);
+    return reruns.verdict;
+  };
+  EXPECT_EQ(verdict_of("FFF", "FFF"), RerunVerdict::alike);
+  EXPECT_EQ(verdict_of("Fpp", "ppF"), RerunVerdict::open);
+  EXPECT_EQ(verdict_of("FppFppFppFppFppFppFppFpp", kTrialBad + std::string(23, kTrialGood)),
+            RerunVerdict::too_rare);
+}
+
 TEST(RerunComparison, MissingGoodKernelExcusesNothing) {
   CulpritSearch search;
   search.trials = {{kBadEnd, "FF"}, {kGoodEnd, "x"}};
