@@ -14,6 +14,9 @@ namespace o2lab {
 /// The file that marks a run as an attempt of `o2lab repro` or `o2lab bisect` to reproduce a failure. The
 /// file names the case or bug.
 constexpr const char* kReproductionFileName = "reproduction.json";
+/// Starts the first message of such a trial of `o2lab repro`.
+constexpr const char* kReproducedOnGoodKernel =
+    "the bug reproduced on the good kernel, which should not have it: ";
 /// Returns why the verdicts of this run cannot be compared with those of other runs, or an empty string if
 /// they can.
 std::string not_comparable_reason(const fs::path& run_dir);

@@ -8,6 +8,7 @@
 #include "cli/bug_rates.h"
 #include "commands/nightly/night_items.h"
 #include "report/history.h"
+#include "report/stored_runs.h"
 #include "report/summary_line.h"
 
 namespace o2lab {
@@ -38,7 +39,9 @@ std::vector<Finding> failures_in_last_run_of(const Night& night, const ItemResul
   if (const std::vector<NightRun> runs = runs_in((night.options.dir / item.link).replace_extension());
       !runs.empty())
     for (const CaseResult& one : runs.back().run.cases)
-      if (one.failed()) std::ranges::move(failures_of(one), std::back_inserter(out));
+      if (one.failed() &&
+          (one.messages.empty() || !one.messages.front().text.starts_with(kReproducedOnGoodKernel)))
+        std::ranges::move(failures_of(one), std::back_inserter(out));
   return out;
 }
 
@@ -68,11 +71,11 @@ NightRun items_as_run(const Night& night, const Configuration& row) {
       one.verdict = Verdict::pass;
       continue;
     }
+    if (std::ranges::any_of(item.findings,
+                            [](const std::string& text) { return text.starts_with(kFailsInAnotherWay); }))
+      one.messages = failures;
     for (const std::string& text : item.findings)
-      if (text.starts_with(kFailsInAnotherWay) && !failures.empty())
-        one.messages.insert(one.messages.end(), failures.begin(), failures.end());
-      else
-        one.messages.push_back({.text = text, .kind = FindingKind::check});
+      one.messages.push_back({.text = text, .kind = FindingKind::check});
     if (one.messages.empty() && !item.reason.empty()) one.messages.push_back({item.reason});
   }
   return out;

@@ -10,6 +10,7 @@
 #include "base/paths.h"
 #include "base/strings.h"
 #include "base/temporary_dir.h"
+#include "base/user_text.h"
 #include "bugs/bug.h"
 #include "commands/nightly/night_cases.h"
 #include "kernel/kernel_ref.h"
@@ -151,10 +152,25 @@ std::vector<std::string> arguments_of_suite(const std::string& name, const fs::p
   const std::string script = name == "pjdfstest"
                                  ? "in-turn pjdfstest; tests=$PWD/tests; cd $O2LAB_MOUNT; prove -fr $tests"
                                  : "ROUNDS=1000; " + read_file(scripts / (name + ".sh"));
-  std::vector<std::string> out{"--suite", suite, "--timeout", "14400", "--", script};
-  if (const fs::path expected = scripts / (name + ".toml"); fs::exists(expected))
-    out.insert(out.begin(), {"--expected", expected});
-  return out;
+  return {"--suite", suite, "--timeout", "14400", "--", script};
+}
+
+/// `run` takes one --expected, so a file in `options` and that of the suite are written to `combined`.
+void add_expected_file_of_suite(std::vector<std::string>& options, const std::string& name,
+                                const fs::path& combined) {
+  const fs::path shipped = repository_root() / "cases/suites" / (name + ".toml");
+  if (!fs::exists(shipped)) return;
+  for (size_t i = 0; i < options.size(); ++i) {
+    const std::string prefix = i > 0 && options[i - 1] == "--expected" ? "" : "--expected=";
+    if (!options[i].starts_with(prefix)) continue;
+    // `run` reports a missing file.
+    if (const fs::path own = options[i].substr(prefix.size()); fs::is_regular_file(own)) {
+      write_lines(combined, {read_user_text_file(own), read_file(shipped)});
+      options[i] = prefix + combined.native();
+    }
+    return;
+  }
+  options.insert(options.end(), {"--expected", shipped.native()});
 }
 
 ItemCommand suite_command(Night& night, const Configuration& row, const std::string& item,
@@ -179,6 +195,7 @@ ItemCommand suite_command(Night& night, const Configuration& row, const std::str
   };
   if (has_option("--expected") && !has_option("--known-bugs"))
     options.insert(options.end(), {"--known-bugs", "excuse"});
+  add_expected_file_of_suite(options, item, results.parent_path() / (item + "-expected.toml"));
   ItemCommand out{night.o2lab_with_budget(row, night.root_of(row),
                                           concatenated({{"run", "--kernel", row.kernel()},
                                                         options,

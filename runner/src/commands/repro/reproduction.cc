@@ -8,6 +8,7 @@
 #include "base/strings.h"
 #include "base/valid_text.h"
 #include "kernel/kernel_ref.h"
+#include "report/stored_runs.h"
 #include "reproducer/reproducer_file.h"
 
 namespace o2lab {
@@ -83,7 +84,7 @@ CaseResult BugReproduction::add_result(bool bad, CaseResult result, const fs::pa
     result.verdict = Verdict::pass;
     result.failure = FailureClass::none;
   } else if (line) {
-    prepend_message("the bug reproduced on the good kernel, which should not have it: " + *line);
+    prepend_message(kReproducedOnGoodKernel + *line);
   } else if (other) {
     prepend_message(
         "the bug reproduced together with another failure; if the bug causes that failure too, add it to [symptom] in bug.toml: " +
