@@ -122,8 +122,8 @@ void XfstestsOptions::register_cases(CaseChoice& choice, const RunOptions& run,
     write_file(topology, xfstests_topology_text(*configuration));
     for (const Xfstest& test : tests)
       if (test.name.starts_with("generic/") || test.name.starts_with(configuration->file_system + "/"))
-        choice.patterns.push_back(
-            register_xfstest(dir, test, *configuration, topology, limit, is_named(test)));
+        choice.patterns.push_back(register_xfstest(dir, test, *configuration, topology, limit,
+                                                   keeps_known_hangs_ || is_named(test)));
   }
   if (choice.patterns.size() > 1) choice.patterns = {std::string(kXfstestsSuite) + ".*"};
   choice.selection = "all";

@@ -18,6 +18,8 @@ class XfstestsOptions {
   XfstestsOptions& operator=(const XfstestsOptions&) = delete;
 
   bool is_given() const { return !dir_.empty(); }
+  /// Makes register_cases() include the tests that a known bug makes hang.
+  void keep_known_hangs() { keeps_known_hangs_ = true; }
   /// Does nothing without --xfstests. Otherwise takes `choice.patterns` as names of tests, registers the
   /// selected tests as cases, and makes `choice` select those. Takes the time limit out of `settings`. Throws
   /// ErrorKind::input for a bad selection, and for options that the configuration determines.
@@ -28,6 +30,7 @@ class XfstestsOptions {
   XfstestsFilter filter_;
   std::vector<std::string> configurations_;
   std::unique_ptr<TemporaryDir> staging_;
+  bool keeps_known_hangs_ = false;
 };
 
 inline constexpr const char* kXfstestsOptionGroup = "xfstests";

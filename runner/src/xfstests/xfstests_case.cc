@@ -233,7 +233,7 @@ XfstestName split_xfstest_name(const std::string& name) {
 
 std::string register_xfstest(const fs::path& dir, const Xfstest& test,
                              const XfstestsConfiguration& configuration, const fs::path& topology,
-                             Duration limit, bool is_named) {
+                             Duration limit, bool may_hang) {
   accept_preallocation_past_eof();
   CaseSpec spec;
   spec.suite = kXfstestsSuite;
@@ -254,7 +254,7 @@ std::string register_xfstest(const fs::path& dir, const Xfstest& test,
     spec.requirements.modules = {"dm_delay",     "dm_flakey", "dm_log_writes", "dm_snapshot",
                                  "dm_thin_pool", "dm_zero",   "scsi_debug"};
   std::string full_name = spec.suite + "." + spec.name;
-  register_case(std::move(spec), is_named ? run_xfstest : run_xfstest_unless_known_to_hang, {});
+  register_case(std::move(spec), may_hang ? run_xfstest : run_xfstest_unless_known_to_hang, {});
   return full_name;
 }
 

@@ -20,10 +20,10 @@ struct XfstestName {
 XfstestName split_xfstest_name(const std::string& name);
 
 /// Registers a test of the suite in `dir`, and returns the full name of the case. The directory of the file
-/// `topology` must have the suite's disk and set-up script. `limit` is in real time. A test that the user
-/// has named runs even if a known bug makes it hang.
+/// `topology` must have the suite's disk and set-up script. `limit` is in real time. With `may_hang`, the
+/// test runs even if a known bug makes it hang.
 std::string register_xfstest(const fs::path& dir, const Xfstest& test,
                              const XfstestsConfiguration& configuration, const fs::path& topology,
-                             Duration limit, bool is_named);
+                             Duration limit, bool may_hang);
 
 }  // namespace o2lab

@@ -259,6 +259,8 @@ int run_command(Args& args) {
       .group("");
   if (!args.parse()) return 0;
   options.runs_xfstests = xfstests.is_given();
+  // A skip would fail the comparison with that baseline.
+  if (!options.xfstests_baseline.empty()) xfstests.keep_known_hangs();
   xfstests.register_cases(options, options.run, options.settings);
   select_cases_and_apply_defaults(options, args);
   return run_supervised([&](const StopFd& stop) {
