@@ -96,6 +96,8 @@ void ScenarioCluster::on(const NodeSet& nodes, const std::string& step, const st
     }
   });
   lab_.hub().check();
+  if (failed && contains(failed->err, kLostSyncedWrite))
+    end_with(kLostSyncedWrite, fmt::format("{}: {}", failed->node, failed->status_text()));
   if (failed)
     end_with(failed->err.empty() ? "cannot " + step : first_line(failed->err),
              fmt::format("{}: {}", failed->node, failed->status_text()));

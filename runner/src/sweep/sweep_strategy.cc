@@ -20,6 +20,8 @@
 
 namespace o2lab {
 
+constexpr int kMaxRecordings = 3;
+
 SweepStrategy::SweepStrategy(const RunOptions& run, SweepState state, Options options)
     : run_(run), state_(std::move(state)), options_(std::move(options)) {
   for (const SweepPoint& point : state_.points) scenario_of(point);
@@ -132,7 +134,6 @@ void SweepStrategy::on_result(const Trial& trial, CaseResult& result) {
 
 void SweepStrategy::on_recording(const CaseSpec& scenario, const nlohmann::json& output, CaseResult& result) {
   if (result.verdict != Verdict::pass) {
-    constexpr int kMaxRecordings = 3;
     excuse_known_bugs(scenario, result);
     if (result.failed_as_expected() && ++excused_recordings_[scenario.name] < kMaxRecordings)
       return queue_.push_back(
@@ -233,8 +234,10 @@ Strategy::Conclusion SweepStrategy::conclude(WorkerPool& pool) {
                           : count(PointOutcome::passed) + count(PointOutcome::known) == 0)
     out.code = 4;
   // A known bug excuses the failure of a recording, but not the loss of all points of its scenario.
+  std::string lost;
   for (const auto& [scenario, recordings] : excused_recordings_)
-    if (!state_.recorded_events.contains(scenario)) out.code = 4;
+    if (recordings >= kMaxRecordings && !state_.recorded_events.contains(scenario)) lost += " " + scenario;
+  if (!lost.empty()) out.code = 4;
   if (std::ranges::count(cases, Verdict::error, &CaseResult::verdict) > 0) out.code = 3;
   if (has_unusable_scenario_) out.code = 2;
   if (!state_.findings.empty() ||
@@ -253,6 +256,9 @@ Strategy::Conclusion SweepStrategy::conclude(WorkerPool& pool) {
                              shell_line({"sweep", "--resume", run_dir_.native()}));
   else if (out.code == 4 && state_.points.empty() && excused_recordings_.empty())
     out.remark = "no point was selected: --list without --points shows the points";
+  if (!lost.empty())
+    out.remark = fmt::format("a known bug has failed every recording of{}{}{}", lost,
+                             out.remark.empty() ? "" : "; ", out.remark);
   return out;
 }
 
