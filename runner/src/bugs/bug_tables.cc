@@ -2,6 +2,7 @@
 #include "bugs/bug_tables.h"
 
 #include "base/error.h"
+#include "base/paths.h"
 #include "base/pattern.h"
 #include "base/strings.h"
 #include "base/valid_text.h"
@@ -46,9 +47,11 @@ KernelCondition read_kernel_condition(const toml::table& table, const std::strin
 
 std::string fix_number_in_series(const Bug& bug) {
   const fs::path repository = fs::absolute(bug.toml_file).parent_path() / "../../..";
+  fs::path series = repository.lexically_normal() / kFixSeriesFile;
+  // The folder may be a copy outside cases/bugs.
+  if (std::error_code ignored; !fs::exists(series, ignored)) series = repository_root() / kFixSeriesFile;
   const std::string option = " bug=" + bug.id + " ";
-  for (const std::string& line :
-       split_lines(read_file_or_empty(repository.lexically_normal() / kFixSeriesFile)))
+  for (const std::string& line : split_lines(read_file_or_empty(series)))
     if (contains(line.substr(0, line.find('#')) + " ", option)) return line.substr(0, line.find('-'));
   return "";
 }
