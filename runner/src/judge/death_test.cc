@@ -118,6 +118,13 @@ TEST(Death, CausesWithoutAFence) {
   EXPECT_EQ(death.detail, "last words");
 }
 
+TEST(Death, NodeThatRunsOnAfterItsFenceMessageHasNotFenced) {
+  NodeGone cut = gone({report(ReportKind::quorum_decision, 1), report(ReportKind::ocfs2_fence, 2)}, true);
+  EXPECT_EQ(classify_node_death(cut).cause, Cause::quorum);
+  cut.at += 20s;
+  EXPECT_EQ(classify_node_death(cut).cause, Cause::host_power);
+}
+
 TEST(Death, WatchdogOutranksKernelReportsButNotPowerCut) {
   NodeGone fired = gone({report(ReportKind::oops, 1, true)});
   fired.by_watchdog = true;
