@@ -18,7 +18,9 @@ std::string verdicts_on(const CulpritSearch& search, const char* end) {
 
 RerunVerdict verdict_after_pairs(int pairs, int bad, int good) {
   constexpr int kPairsIfEqual = 3, kPairsIfAbsent = 5, kPairsIfSimilar = 10, kMaxPairs = 24;
-  if (bad > good && fisher_exact_p_value(bad, pairs, good, pairs) <= kMaxChance) return RerunVerdict::worse;
+  // The test is repeated after each pair, which gives a finding of both kernels many chances.
+  const double level = good == 0 ? kMaxChance : kMaxChance / 4;
+  if (bad > good && fisher_exact_p_value(bad, pairs, good, pairs) <= level) return RerunVerdict::worse;
   const bool is_similar = good > 0 && 3 * good >= 2 * bad;
   const int needed = bad == 0        ? kPairsIfAbsent
                      : good == pairs ? kPairsIfEqual
