@@ -106,14 +106,18 @@ Admission Admission::for_this_host(const std::string& flavour_of_run, const std:
     return load_per_cpu() > kMaxLoadPerCore || next.memory > host_capacity(cpus, available_memory()).memory;
   };
   auto topologies = std::make_shared<std::map<std::string, Topology>>();
+  // A worker that waits for room asks about every remaining case at each poll.
+  auto estimates = std::make_shared<std::map<std::string, HostResources>>();
   return {host,
-          [topologies, flavour_of_run, topology_of_run](const RegisteredCase& one) {
+          [topologies, estimates, flavour_of_run, topology_of_run](const RegisteredCase& one) {
+            const std::string key = one.full_name() + " " + effective_flavour(one.spec, flavour_of_run);
+            if (const auto known = estimates->find(key); known != estimates->end()) return known->second;
             const std::string name = effective_topology_name(one.spec, topology_of_run);
             const auto [at, is_new] = topologies->try_emplace(name);
             if (is_new) at->second = find_topology(name);
             Topology topology = at->second;
             topology.require(one.spec.requirements);
-            return resources_for_case(one.spec, topology, flavour_of_run);
+            return (*estimates)[key] = resources_for_case(one.spec, topology, flavour_of_run);
           },
           busy};
 }
