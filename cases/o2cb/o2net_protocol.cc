@@ -186,8 +186,7 @@ void check_reconnects(Fixture& f, Attempts& attempts) {
   };
   f.lab.step("close an idle, a working and a recovered connection");
   establish(2);
-  EXPECT_LT(attempts.close_and_accept() / 1ms, kHostSlack / 1ms)
-      << "milliseconds to replace an idle connection";
+  f.lab.interval("idle connection closed to the next", attempts.close_and_accept(), within(kHostSlack));
   establish(1);
   f.lab.interval("working connection closed to the next", attempts.close_and_accept(),
                  around(kSettings.idle));
@@ -238,8 +237,7 @@ LAB_CASE(
   EXPECT_EQ(f.sockets.close(higher).hex, "") << "the higher node is the one that connects";
   f.region.join({kLower});
   attempts.accepted_at = Clock::now();
-  EXPECT_LT(attempts.accept() / 1ms, kSettings.reconnect * 4 / 5 / 1ms)
-      << "milliseconds from node up to the first attempt";
+  lab.interval("node up to the first attempt", attempts.accept(), within(kSettings.reconnect * 4 / 5));
   check_failed_attempts(f, attempts);
   check_reconnects(f, attempts);
   check_second_region_causes_no_attempt(f, attempts);
