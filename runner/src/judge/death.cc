@@ -34,10 +34,15 @@ Cause death_cause_for_sbd_message(SbdMessage::Kind kind) {
 Death classify_node_death(const NodeGone& gone) {
   Death death{gone.node, gone.at, Cause::unknown,
               gone.last_line.empty() ? "no console output" : gone.last_line};
+  const auto first_fence = std::ranges::find(gone.reports, ReportKind::ocfs2_fence, &KernelReport::kind);
+  if (gone.by_host && first_fence != gone.reports.end() && gone.at - first_fence->at > 2s) {
+    // The cause stays unknown, because this meets neither an expected fence nor an expected power cut.
+    death.detail = "it logged a self-fence, but ran on until the lab cut its power";
+    return death;
+  }
   // A node that fences itself prints the reason first. That reason takes precedence over the panic that
-  // follows with fence_method=panic. A node that ran on until the lab cut its power has not fenced itself.
-  if (const KernelReport* fence = last_report_of_kind(gone, ReportKind::ocfs2_fence);
-      fence != nullptr && (!gone.by_host || gone.at - fence->at < 2s)) {
+  // follows with fence_method=panic.
+  if (const KernelReport* fence = last_report_of_kind(gone, ReportKind::ocfs2_fence)) {
     // The cause is the last fencing reason that the kernel logged before the fence. An earlier quorum
     // decision may have let the node stay up.
     uint64_t last = 0;

@@ -122,7 +122,7 @@ TEST(Death, NodeThatRunsOnAfterItsFenceMessageHasNotFenced) {
   NodeGone cut = gone({report(ReportKind::quorum_decision, 1), report(ReportKind::ocfs2_fence, 2)}, true);
   EXPECT_EQ(classify_node_death(cut).cause, Cause::quorum);
   cut.at += 20s;
-  EXPECT_EQ(classify_node_death(cut).cause, Cause::host_power);
+  EXPECT_EQ(classify_node_death(cut).cause, Cause::unknown);
 }
 
 TEST(Death, WatchdogOutranksKernelReportsButNotPowerCut) {
