@@ -27,7 +27,7 @@ void apply_rerun_verdict(const Night& night, RerunComparison& reruns, const Nigh
   } else if (reruns.verdict == RerunVerdict::alike) {
     standing.novelty = std::max(standing.novelty, standing.is_excused ? Novelty::known : Novelty::continuing);
   } else if (reruns.verdict == RerunVerdict::too_rare && reruns.bad_failures == 0 && standing.is_excused &&
-             !standing.finding.of_data && standing.novelty < Novelty::flaky) {
+             standing.bug.empty() && !standing.finding.of_data && standing.novelty < Novelty::flaky) {
     standing.novelty = Novelty::flaky;
     standing.explanation = fmt::format("none of {} reruns has this excused finding", reruns.pairs);
   } else if (is_excused_by_base && is_undecided &&
@@ -65,8 +65,9 @@ void Investigations::add_rerun_comparisons(const Configuration& row, const Night
       }
       const auto makes_it_redundant = [&](const Investigation& one) {
         // No later kernel can be worse than a good kernel that always has the finding.
-        const bool covers_later_kernels =
-            one.reruns.verdict == RerunVerdict::alike && one.reruns.good_failures == one.reruns.pairs;
+        const bool covers_later_kernels = one.reruns.verdict == RerunVerdict::alike &&
+                                          one.reruns.good_failures == one.reruns.pairs &&
+                                          one.search.good.hash != one.search.bad.hash;
         return one.reruns.is_needed && one.is_about(row.name, added.item, standing) &&
                (one.ended_in.empty() || one.reruns.is_unfixed_regression() ||
                 (one.search.good.hash == added.search.good.hash &&
