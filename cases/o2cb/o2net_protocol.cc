@@ -152,7 +152,7 @@ struct Attempts {
   Duration close_and_accept() {
     const TimePoint closed = sockets.close(current).at;
     accept();
-    return accepted_at - closed;
+    return std::max<Duration>(accepted_at - closed, 0s);
   }
 
   PeerSockets& sockets;
@@ -237,7 +237,9 @@ LAB_CASE(
   EXPECT_EQ(f.sockets.close(higher).hex, "") << "the higher node is the one that connects";
   f.region.join({kLower});
   attempts.accepted_at = Clock::now();
-  lab.interval("node up to the first attempt", attempts.accept(), within(kSettings.reconnect * 4 / 5));
+  // The attempt may come before join() has returned.
+  lab.interval("node up to the first attempt", std::max<Duration>(attempts.accept(), 0s),
+               within(kSettings.reconnect * 4 / 5));
   check_failed_attempts(f, attempts);
   check_reconnects(f, attempts);
   check_second_region_causes_no_attempt(f, attempts);
