@@ -286,7 +286,7 @@ TEST(LateAudit, IgnoresOnlyKnownFalsePositives) {
        {"[DX_TREE_MISSING] Directory 131 is missing index. Rebuild? n\n",
         "[INODE_SPARSE_SIZE] Inode 130 has a size of 1 but has 2 blocks of actual data. n\n",
         "[CHAIN_BITS] Chain 3 has 5 bits\n"})
-    EXPECT_EQ(extract_damage_from_fsck_output(index + real + size, files), real);
+    EXPECT_EQ(extract_damage_from_fsck_output(fmt::format("{}{}{}", index, real, size), files), real);
 }
 
 }  // namespace audit_test

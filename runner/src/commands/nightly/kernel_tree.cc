@@ -158,15 +158,15 @@ std::vector<std::string> KernelTree::first_parent_chain(const std::string& good,
 
 std::set<std::string> KernelTree::rebased_copies(const std::string& good, const std::string& bad) {
   // The author and the subject survive the resolution of a conflict, unlike the patch ID.
-  const auto commits_in = [&](const std::string& range) {
+  const auto commits_in = [&](const std::string& from, const std::string& to) {
     return query({"log", "--no-show-signature", "--no-merges", "--topo-order", "--reverse",
-                  "--format=%H %ae %s", range, "--"});
+                  "--format=%H %ae %s", from + ".." + to, "--"});
   };
   std::multiset<std::string> originals;
-  for (const std::string& line : commits_in(bad + ".." + good)) originals.insert(line.substr(line.find(' ')));
+  for (const std::string& line : commits_in(bad, good)) originals.insert(line.substr(line.find(' ')));
   if (originals.empty()) return {};
   std::set<std::string> out;
-  for (const std::string& line : commits_in(good + ".." + bad))
+  for (const std::string& line : commits_in(good, bad))
     if (originals.extract(line.substr(line.find(' ')))) out.insert(line.substr(0, line.find(' ')));
   return out;
 }
