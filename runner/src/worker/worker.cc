@@ -170,9 +170,7 @@ CaseResult Worker::run_attempt(const RegisteredCase& test_case, const Trial& tri
   clock_lag_ = attempt.clock_lag();
   if (lab_.accel() == Accel::kvm) result.add_metric(kUsedKvmMetric, 1);
   if (!trial.as.empty()) result.name = trial.as;
-  if (modules_to_swap_in_)
-    result.kernel_description =
-        describe(read_kernel(modules_to_swap_in_->dir, modules_to_swap_in_->flavour, "build it again"));
+  if (modules_to_swap_in_) result.kernel_description = describe(*known_bugs.kernel_for_steps);
   result.dir = fs::relative(case_dir, lab_.run_dir()).native();
   return result;
 }
