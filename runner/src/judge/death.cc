@@ -35,9 +35,10 @@ Death classify_node_death(const NodeGone& gone) {
   Death death{gone.node, gone.at, Cause::unknown,
               gone.last_line.empty() ? "no console output" : gone.last_line};
   const auto first_fence = std::ranges::find(gone.reports, ReportKind::ocfs2_fence, &KernelReport::kind);
-  if (gone.by_host && first_fence != gone.reports.end() && gone.at - first_fence->at > 2s) {
+  if ((gone.by_host || gone.by_watchdog) && first_fence != gone.reports.end() &&
+      gone.at - first_fence->at > 2s) {
     // The cause stays unknown, because this meets neither an expected fence nor an expected power cut.
-    death.detail = "it logged a self-fence, but ran on until the lab cut its power";
+    death.detail = "it logged a self-fence, but ran on until the lab or its watchdog stopped it";
     return death;
   }
   // A node that fences itself prints the reason first. That reason takes precedence over the panic that

@@ -123,6 +123,8 @@ TEST(Death, NodeThatRunsOnAfterItsFenceMessageHasNotFenced) {
   EXPECT_EQ(classify_node_death(cut).cause, Cause::quorum);
   cut.at += 20s;
   EXPECT_EQ(classify_node_death(cut).cause, Cause::unknown);
+  std::swap(cut.by_host, cut.by_watchdog);
+  EXPECT_EQ(classify_node_death(cut).cause, Cause::unknown);
 }
 
 TEST(Death, WatchdogOutranksKernelReportsButNotPowerCut) {
