@@ -65,7 +65,7 @@ void with_disk_heartbeat(CaseSpec& spec) {
 void run_point(Lab& lab, CaseBody scenario, const FaultTrigger& trigger,
                const std::vector<std::string>& bugs) {
   for (const std::string& bug : bugs)
-    if (avoid_known_bug(lab, bug))
+    if (avoid_known_bug(lab, bug, "the whole point"))
       throw CaseSkipped("the kernel may have the bug " + bug + "; --known-bugs strict runs the case anyway");
   const NodeRole master =
       recovery_master_error(lab, NodeRole::receiver()).empty() ? NodeRole::receiver() : NodeRole::all();

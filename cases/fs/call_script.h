@@ -59,11 +59,12 @@ class CallScript {
     return split_words(text);
   }
 
+  /// Returns the line of the `else` or `end` that closes the block after `start`.
   size_t end_of_block(size_t start) const {
     for (size_t line = start + 1, depth = 1; line < lines_.size(); ++line) {
       const std::string text = trimmed(lines_[line]);
       if (text.starts_with("for ") || text.starts_with("unless ")) ++depth;
-      if (text == "end" && --depth == 0) return line;
+      if ((text == "end" && --depth == 0) || (text == "else" && depth == 1)) return line;
     }
     refuse(start, "this block has no end");
   }
@@ -72,21 +73,43 @@ class CallScript {
     for (size_t line = first; line < end; ++line) {
       const std::vector<std::string> words = words_at(line);
       if (words.empty()) continue;
-      if (words[0] != "for" && words[0] != "unless") {
-        words[0].starts_with("node") ? add_calls(line, words) : run_directive(line, words);
-        continue;
-      }
-      const size_t block_end = end_of_block(line);
       if (words[0] == "for")
-        run_loop(line, block_end, words);
-      else if (std::none_of(words.begin() + 1, words.end(),
-                            [&](const std::string& bug) { return avoid_known_bug(lab_, bug); }))
-        run_lines(line + 1, block_end);
-      line = block_end;
+        line = run_loop(line, words);
+      else if (words[0] == "unless")
+        line = run_unless(line, words);
+      else
+        words[0].starts_with("node") ? add_calls(line, words) : run_directive(line, words);
     }
   }
 
-  void run_loop(size_t line, size_t end, const std::vector<std::string>& words) {
+  /// `condition` is "BUG..." or "BUG... for VALUE in PATTERN...".
+  bool omits_block(size_t line, const std::string& condition) {
+    const std::vector<std::string> words = split_words(condition);
+    const auto limit = std::ranges::find(words, "for");
+    if (limit != words.end()) {
+      if (words.end() - limit < 4 || limit[2] != "in") refuse(line, "expected: BUG for VALUE in PATTERN...");
+      const auto matches = [&](const std::string& pattern) { return wildcard_matches(pattern, limit[1]); };
+      if (std::none_of(limit + 3, words.end(), matches)) return false;
+    }
+    std::string step = fmt::format("{}:{}", file_, line + 1);
+    if (!loop_items_.empty()) step += fmt::format(" ({})", fmt::join(loop_items_, ", "));
+    return std::any_of(words.begin(), limit,
+                       [&](const std::string& bug) { return avoid_known_bug(lab_, bug, step); });
+  }
+
+  /// Returns the last line of the block, as run_loop() does.
+  size_t run_unless(size_t line, const std::vector<std::string>& words) {
+    const size_t middle = end_of_block(line);
+    const size_t end = trimmed(lines_[middle]) == "else" ? end_of_block(middle) : middle;
+    const bool is_omitted =
+        std::ranges::any_of(split_at(joined(std::span(words).subspan(1)), '|'),
+                            [&](const std::string& one) { return omits_block(line, one); });
+    is_omitted ? run_lines(middle + 1, end) : run_lines(line + 1, middle);
+    return end;
+  }
+
+  size_t run_loop(size_t line, const std::vector<std::string>& words) {
+    const size_t end = end_of_block(line);
     const auto in = std::ranges::find(words, "in");
     const std::span<const std::string> names(words.begin() + 1, in);
     if (names.empty() || words.end() - in < 2) refuse(line, "expected: for NAME... in VALUES | VALUES...");
@@ -95,8 +118,11 @@ class CallScript {
       if (values.size() < names.size()) refuse(line, "too few values in" + item);
       for (size_t i = 0; i < names.size(); ++i)
         variables_[names[i]] = i + 1 < names.size() ? values[i] : joined(std::span(values).subspan(i));
+      loop_items_.push_back(joined(values));
       run_lines(line + 1, end);
+      loop_items_.pop_back();
     }
+    return end;
   }
 
   void run_directive(size_t line, const std::vector<std::string>& words) {
@@ -259,6 +285,7 @@ class CallScript {
   std::string file_, step_;
   std::vector<std::string> lines_;
   CallVariables variables_;
+  std::vector<std::string> loop_items_;  ///< the current values of each enclosing loop
   std::optional<ProgramVolume> volume_;
   bool checks_for_leaks_ = false;
   int steps_ = 0;

@@ -103,13 +103,17 @@ class MapChecker {
   void run_step(int step) {
     const int changer = 1 + step / kChanges % 2, reader = 3 - changer;
     lab_.step(fmt::format("step {}", step));
+    const size_t old_size = file_.bytes.size();
     change(changer, step);
     check_seek(changer, step % 2 == 0);
     for (int query = step; query < step + kQueries; ++query) {
       if (query % kQueries < 2) check_seek(reader, query % kQueries == 0);
       if (query % kQueries == 2) check_fiemap(reader, 0, kClusters * kCluster);
-      if (query % kQueries == 3 && (query > step || !volume_.avoids("sendfile-ends-early")))
-        send_file(reader, step);
+      if (query % kQueries != 3) continue;
+      if (query == step && file_.bytes.size() > old_size &&
+          volume_.avoids("sendfile-ends-early", fmt::format("sendfile as the first call of step {}", step)))
+        sessions_.at(reader)->run("stat");
+      send_file(reader, step);
     }
     if (!file_.is_inline) {
       const size_t offset = below(kClusters * kCluster / 2);

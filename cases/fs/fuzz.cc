@@ -23,7 +23,8 @@ node1 clone-range s/d source=a offset=8192 length=4096 from=4096
 node1 copy-range s/d source=a offset=16384 length=4096 from=8192
 )");
   if (avoid_known_bug(lab, "move-into-first-group"))
-    std::erase_if(program.operations, [](const FuzzOperation& one) { return one.kind == Op::move_extents; });
+    *std::ranges::find(program.operations, Op::move_extents, &FuzzOperation::kind) = parse_fuzz_operation(
+        "node1 move-extents a offset=0 length=16384 goal=133169152");  // the second group
   if (avoid_known_bug(lab, "clone-lockdep"))
     for (const KnownFuzzBug& known : known_fuzz_bugs_of(possible_bugs_of(lab)))
       if (known.bug == "clone-lockdep") program = known.without_trigger(program);

@@ -52,7 +52,7 @@ void move_data(ProgramVolume& volume, size_t states_per_change) {
   size_t state = 0;
   int node = 1;
   for (std::string change : kDataChanges) {
-    if (change.starts_with("punch") && volume.avoids("punch-in-inline-file-fails"))
+    if (change.starts_with("punch") && volume.avoids("punch-in-inline-file-fails", first_line(change)))
       change.replace(0, change.find('\n'), "punch @ offset=50 length=500");
     // One node has cached each file in its old layout when the other changes that.
     const auto for_each_file = [&](int by, const std::string& lines) {

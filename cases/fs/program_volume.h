@@ -32,7 +32,7 @@ class ProgramVolume {
   static std::string path() { return o2cb_script::mount_point(kFuzzDisk); }
   const fs::path& disk() const { return lab_.cluster().disk(kFuzzDisk).path(); }
 
-  bool avoids(const std::string& bug) { return avoid_known_bug(lab_, bug); }
+  bool avoids(const std::string& bug, const std::string& step) { return avoid_known_bug(lab_, bug, step); }
 
   /// Excuses the fsck codes in the symptom of this bug, if the kernel may have the bug.
   void excuse_fsck_codes_of(const std::string& id) {

@@ -12,11 +12,13 @@ namespace sibling_path_cases {
 
 /// Each change needs a power cut of its own, because a sync commits all earlier changes too.
 void add_power_cut_after(ProgramVolume& volume, const std::string& change, const std::string& sync = "") {
-  if (contains(change, " sync=") && volume.avoids("dsync-write-lost")) return;
+  // durability.calls has the same writes with O_SYNC and O_DSYNC, which work despite this bug.
+  if (contains(change, " sync=") && volume.avoids("dsync-write-lost", change)) return;
   volume.add("node1 {}\n{}power-cut lose-percent=100", change, sync);
 }
 
 void sync_each_change(ProgramVolume& volume, bool data_only) {
+  const char* const name = data_only ? "fdatasync" : "fsync";
   const std::string sync = fmt::format("node1 fsync a data-only={:d}\n", data_only);
   volume.add("node1 write a length=100 byte=1\nnode1 syncfs");
   for (const char* change :
@@ -31,14 +33,16 @@ void sync_each_change(ProgramVolume& volume, bool data_only) {
         "reflink b source=a\nnode1 syncfs\nnode1 mmap-write a length=100 byte=11",
         "clone-range a source=b length=4096"}) {
     const bool changes_only_extents = contains(change, "direct-write") || contains(change, "reflink");
-    const bool needs_syncfs = changes_only_extents && volume.avoids("fdatasync-loses-direct-write");
+    const bool needs_syncfs =
+        changes_only_extents &&
+        volume.avoids("fdatasync-loses-direct-write", fmt::format("{} after {}", name, first_line(change)));
     add_power_cut_after(volume, change, needs_syncfs ? "node1 syncfs\n" : sync);
   }
   add_power_cut_after(volume, fmt::format("append a length=5000 byte=12 sync={}", data_only ? 1 : 2));
   if (!data_only)
     for (const char* change : {"chmod a mode=0600", "acl a permissions=6", "set-xattr a length=10 byte=1"})
       add_power_cut_after(volume, change, sync);
-  volume.run(data_only ? "fdatasync" : "fsync");
+  volume.run(name);
 }
 
 /// With data=writeback, a commit writes no data. A sync must then write the data and flush the disk itself.
@@ -46,15 +50,16 @@ void sync_without_commit(ProgramVolume& volume) {
   volume.add("node1 write a length=8192 byte=1\nnode1 write b length=1 byte=1\nnode1 syncfs");
   int byte = 1;
   for (const char* sync : {"node1 fsync a\n", "node1 fsync a data-only=1\n", "node1 syncfs\n"}) {
-    if (contains(sync, "syncfs") && volume.avoids("syncfs-skips-cache-flush")) continue;
     // The fsync of b commits the new times of a.
-    add_power_cut_after(volume,
-                        fmt::format("write a length=100 byte={}\nnode1 set-mtime a seconds=1\n"
-                                    "node1 append b length=1 byte=1\nnode1 fsync b",
-                                    ++byte),
-                        sync);
-    add_power_cut_after(volume, fmt::format("direct-write a length=4096 byte={}", ++byte), sync);
-    add_power_cut_after(volume, fmt::format("append a length=5000 byte={}", ++byte), sync);
+    for (const std::string& change : {fmt::format("write a length=100 byte={}\nnode1 set-mtime a seconds=1\n"
+                                                  "node1 append b length=1 byte=1\nnode1 fsync b",
+                                                  ++byte),
+                                      fmt::format("direct-write a length=4096 byte={}", ++byte),
+                                      fmt::format("append a length=5000 byte={}", ++byte)}) {
+      const bool needs_flush = contains(sync, "syncfs") && !change.starts_with("append");
+      if (!needs_flush || !volume.avoids("syncfs-skips-cache-flush", "syncfs after " + first_line(change)))
+        add_power_cut_after(volume, change, sync);
+    }
   }
   for (const char* call : {"write", "direct-write"})
     for (const int flag : {1, 2})
@@ -95,7 +100,8 @@ void hand_over_in_each_way(ProgramVolume& volume, int stride) {
       // write always goes into a hole.
       volume.add("node{0} punch a offset=16384 length=8192\nnode{0} read a length=65536", taker);
       volume.add("node{} {} byte={}", giver, change, 2 + row);
-      if (contains(change, "append") && contains(access, "mmap") && volume.avoids("mapping-ends-early"))
+      if (contains(change, "append") && contains(access, "mmap") &&
+          volume.avoids("mapping-ends-early", fmt::format("mmap-read after {}", change)))
         volume.add("node{} stat a by-descriptor=1", taker);
       volume.add("node{0} {1}\nnode{0} read a length=65536", taker, access);
     }

@@ -123,8 +123,14 @@ std::vector<Bug> possible_bugs_of(Lab& lab) {
   return out;
 }
 
-bool avoid_known_bug(Lab& lab, const std::string& id) {
+bool avoid_known_bug(Lab& lab, const std::string& id, const std::string& step) {
   if (std::ranges::count(possible_bugs_of(lab), id, &Bug::id) == 0) return false;
+  if (const KnownBugPolicy* policy = lab.known_bug_policy();
+      policy != nullptr && policy->lists_omitted_steps) {
+    const std::string name = step.empty() ? "the step for " + id : step;
+    if (name == policy->restored_step) return false;
+    lab.record().add_metric(std::string(kOmittedStepPrefix) + name, 1);
+  }
   lab.record().note_known_bug(id, bug_effect::kAvoided);
   return true;
 }

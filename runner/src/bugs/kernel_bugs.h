@@ -28,8 +28,9 @@ KernelBugs bugs_of_kernel(const KernelBuild& kernel, const fs::path& repository,
 std::vector<Bug> possible_bugs_of(Lab& lab);
 
 /// Returns whether a node may have the bug `id`. The case must then omit the step that triggers the bug, and
-/// its result records that.
-bool avoid_known_bug(Lab& lab, const std::string& id);
+/// its result records that. `step` names the step for --known-bugs verify, unless the ID alone identifies it
+/// within the case.
+bool avoid_known_bug(Lab& lab, const std::string& id, const std::string& step = "");
 
 /// True if the kernel comes from the user's tree, tarball or package, or has patches of the user.
 bool is_user_supplied_kernel(const KernelBuild& kernel);

@@ -8,6 +8,7 @@
 
 #include "base/pattern.h"
 #include "base/strings.h"
+#include "cluster/topology.h"
 #include "judge/silence_audit.h"
 
 namespace o2lab {
@@ -154,7 +155,7 @@ ExplainingLag lag_to_exhaust(Duration timeout) {
 }
 
 ExplainingLag lag_to_lose_member(const CaseResult& result) {
-  Duration timeout = 3s;  // corosync's token timeout
+  Duration timeout = Topology().token;
   if (const auto& cluster = result.cluster; cluster && cluster->other_stack.empty())
     timeout =
         std::min<Duration>(cluster->idle_timeout, cluster->heartbeat_period * (cluster->dead_threshold - 1));

@@ -24,8 +24,9 @@ struct Trial {
   int side = 0;              ///< the caller's tag for the trial, such as its side in an A/B test
   std::string label = {};    ///< shown after the case name in progress output; not sent to the worker
   bool keeps_clock = false;  ///< do not retry a failure on a slower clock, where a race may end differently
+  std::string restored_step = {};  ///< see KnownBugPolicy
 };
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Trial, test, repetition, kernel, prefix, boots, is_independent, as,
-                                   known_red, side, keeps_clock)
+                                   known_red, side, keeps_clock, restored_step)
 
 }  // namespace o2lab

@@ -52,8 +52,8 @@ check_empty 'each operation of the table exists' < <(sed -n 's/^fuzz://p' "$tmp/
 done)
 check_empty 'each bug of the call scripts exists' < <(grep -hvE '^ *#' "$repository"/cases/fs/calls/*.calls |
   awk '$1 == "unless" || ($1 == "for" && $2 == "bug") || continues {
-    continues = $NF == "|" && (continues || $2 == "bug")
-    for (i = 1; i <= NF; i++) if (($1 == "unless" && i > 1) || $(i - 1) ~ /^(in|\|)$/ || ($i ~ /-/ && i == 1)) print $i
+    continues = $NF == "|"
+    for (i = 1; i <= NF; i++) if (($1 == "unless" && i == 2) || ($1 == "for" && $(i - 1) == "in") || $(i - 1) == "|" || ($i ~ /-/ && i == 1)) print $i
   }' | grep -v '^[-$]' | sort -u | comm -23 - <(ls "$repository/cases/bugs"))
 
 sources=("${XDG_CACHE_HOME:-$HOME/.cache}"/o2lab/kernel/src/debian-6.12.*-ocfs2/fs/ocfs2)

@@ -13,12 +13,14 @@
 #include "bugs/expected_failures.h"
 #include "caseapi/case_stacks.h"
 #include "cli/case_requirements.h"
+#include "cli/gtest_flags.h"
 #include "cli/mainline_cases.h"
 #include "cli/prepare_run.h"
 #include "cli/selection.h"
 #include "cli/setting_options.h"
 #include "cli/suite.h"
 #include "commands/run/known_failures.h"
+#include "commands/run/omission_strategy.h"
 #include "commands/run/resume.h"
 #include "commands/run/run_remote.h"
 #include "commands/run/run_strategy.h"
@@ -48,6 +50,23 @@ bool looks_for_rare_failures(const RunArguments& options) {
          options.until_confident > 0;
 }
 
+void check_options_for_verify(const RunArguments& options) {
+  reject_gtest_selection("--known-bugs verify");
+  if (!options.against.empty() || !options.suite.empty() || options.runs_xfstests || options.until_fail ||
+      options.until_confident > 0 || !options.resume_dir.empty())
+    fail(ErrorKind::input,
+         "--known-bugs verify chooses its own trials: omit suites, --against, --resume and --until-...");
+}
+
+int verify_omissions(RunArguments options, const ExpectedFailures& expected, const StopFd& stop) {
+  options.run.known_bugs.lists_omitted_steps = true;
+  std::vector<std::string> cases;
+  for (const RegisteredCase* one : cases_selected_by(options))
+    if (case_skip_reason(options.run, one->spec).empty()) cases.push_back(one->full_name());
+  OmissionStrategy strategy(cases, expected, options.repeat);
+  return run_trials(strategy, options.run, pool_limits_for(options), stop);
+}
+
 }  // namespace
 
 void build_for_arguments(const RunArguments& options, const StopFd& stop) {
@@ -57,6 +76,7 @@ void build_for_arguments(const RunArguments& options, const StopFd& stop) {
 }
 
 int run_cases(const RunArguments& given, const StopFd& stop) {
+  if (given.known_bugs == "verify") check_options_for_verify(given);
   std::optional<ExternalSuite> suite;
   if (!given.suite.empty()) suite.emplace(given, stop);
   RunArguments options = suite ? suite->options() : given;
@@ -83,6 +103,7 @@ int run_cases(const RunArguments& given, const StopFd& stop) {
   build_layers_for_cases(options.run, cases_selected_by(options), stop);
   if (options.build_only) return 0;
   const ExpectedFailures expected = expected_failures_for_run(options);
+  if (options.known_bugs == "verify") return verify_omissions(options, expected, stop);
   if (suite)
     set_test_judge([&expected, flavour = options.run.flavour](CaseResult& test) {
       test.flavour = flavour;

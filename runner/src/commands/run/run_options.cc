@@ -68,8 +68,8 @@ void add_repeat_options(Args& args, RunArguments& options) {
       .group(group);
   args.add(
           "--known-bugs", options.known_bugs,
-          "auto: allow for the bugs in cases/bugs that the kernel may have. excuse: do that also with --expected, and in a reproducer that you name. strict: require the kernel to have all of the lab's fixes, and omit no step")
-      .one_of({"auto", "excuse", "strict"})
+          "auto: allow for the bugs in cases/bugs that the kernel may have. excuse: do that also with --expected, and in a reproducer that you name. strict: require the kernel to have all of the lab's fixes, and omit no step. verify: run each omitted step in a trial of its own, up to --repeat times, and exit with 1 if one never fails")
+      .one_of({"auto", "excuse", "strict", "verify"})
       .shows_default()
       .group(group);
   args.set_help_footer(
