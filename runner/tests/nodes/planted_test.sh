@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Runs cases on kernels with an injected defect (kernel-config/planted/). Each defect must make its case fail, and both the
 # verdict and the HTML report must describe the defect. Takes about a minute per defect. KEEP=1 keeps the run directories.
+# RECORD=1 stores the findings in runner/testdata/planted for the test of the symptoms, and does not check the HTML report.
 # Usage: O2LAB=build/o2lab runner/tests/nodes/planted_test.sh [--list | --cases | --sample N | [none-]DEFECT…]
 #   --cases      lists each defect with its case
 #   none-DEFECT  plants the defect in the unpatched source, where known bugs must not hide it
@@ -107,6 +108,11 @@ html_report_contains() {
   grep -q 'class="cursor"' "$tmp/dom" && grep -q '>First problem<' "$tmp/dom" && grep -qE "$2" "$tmp/dom"
 }
 
+record_findings() { # DEFECT VERDICT_FILE
+  jq -c '{suite, name, verdict, failure_class, flavour, messages: .messages[:10], kernel_reports: .kernel_reports[:3]}' "$2" |
+    sed "s|$tmp/||g; s|$repository/||g" >"$repository/runner/testdata/planted/$1.json"
+}
+
 # This schedule isolates a node during the workload. The node can keep writing to its own file without requesting a lock.
 isolation=$tmp/isolation.json
 printf '{"seed":1,"nodes":3,"rounds":[{"lead_ms":1000,"blow":"isolation","victim":3}]}\n' >"$isolation"
@@ -131,6 +137,7 @@ for defect in "${defects[@]}"; do
   verdict=$(case_dir "$tmp/results-$defect/latest" "$name")/verdict.json
   check "$defect: the verdict matches: $text" grep -qE "$text" "$verdict"
   jq -r '.messages[].text' "$verdict" | sed "s/^/# $defect: /"
+  [[ -z ${RECORD:-} ]] || { record_findings "${defect#none-}" "$verdict"; continue; }
   command -v chromium >/dev/null || { skip "$defect: the HTML report describes it" 'needs chromium'; continue; }
   check "$defect: the HTML report describes it" html_report_contains "$tmp/results-$defect/latest" "$text"
   measure_layout "$tmp/results-$defect/latest/index.html" >"$tmp/layout.json" || true
