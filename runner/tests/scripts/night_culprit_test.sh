@@ -26,6 +26,7 @@ export KERNEL_GIT=$linux#next
 nightly 'the good night' 0 'nothing new'
 
 branch topic mainline
+find "$linux" -maxdepth 1 -type f -exec touch -d yesterday {} +
 KERNEL_GIT='' KERNEL_SRC=$linux nightly '--base contains the tree' 1 'A.One: new' --base next --dir "$tmp/behind"
 commit harmless
 KERNEL_GIT='' KERNEL_SRC=$linux nightly '--base has gained a fix since the fork' 0 'A.One: also on the base' --base next --dir "$tmp/own"

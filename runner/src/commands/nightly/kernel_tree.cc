@@ -144,7 +144,11 @@ void KernelTree::check_out(const std::string& commit) {
 }
 
 std::vector<std::string> KernelTree::changed_files(const std::string& base) {
-  return query({"-c", "diff.autoRefreshIndex=false", "diff", "--name-only", "--no-renames", base, "--"});
+  // Without a refresh of the user's index, --name-only would also list files that were only touched.
+  std::vector<std::string> files =
+      query({"-c", "diff.autoRefreshIndex=false", "diff", "--numstat", "--no-renames", base, "--"});
+  for (std::string& line : files) line.erase(0, line.rfind('\t') + 1);
+  return files;
 }
 
 std::vector<std::string> KernelTree::first_parent_chain(const std::string& good, const std::string& bad) {
