@@ -156,6 +156,8 @@ ExplainingLag lag_to_exhaust(Duration timeout) {
 
 ExplainingLag lag_to_lose_member(const CaseResult& result) {
   Duration timeout = Topology().token;
+  if (const auto token = result.facts.find(kTokenMetric); token != result.facts.end())
+    timeout = std::chrono::round<Duration>(token->second * 1s);
   if (const auto& cluster = result.cluster; cluster && cluster->other_stack.empty())
     timeout =
         std::min<Duration>(cluster->idle_timeout, cluster->heartbeat_period * (cluster->dead_threshold - 1));

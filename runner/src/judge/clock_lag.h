@@ -13,6 +13,8 @@ namespace o2lab {
 
 /// The metric with the length of the wait whose timeout has failed the case.
 inline constexpr const char* kHangMetric = "hang_seconds";
+/// The metric with corosync's token timeout, in a failed case on a stack that has one.
+inline constexpr const char* kTokenMetric = "token_seconds";
 
 /// When the nodes of an attempt have waited for the host.
 struct HostLag {

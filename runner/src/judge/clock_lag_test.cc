@@ -58,6 +58,12 @@ CaseResult late_fence() {
   return fence_after(21s);
 }
 
+TEST(ClockLag, ALongTokenTimeoutNeedsALongLag) {
+  CaseResult result;
+  result.add_metric(kTokenMetric, 60);
+  EXPECT_EQ(lag_to_lose_member(result).length, 58s);
+}
+
 TEST(ClockDoubt, LagMustExplainTheWholeDifferenceWithinTheInterval) {
   EXPECT_EQ(
       clock_lag_reason(late_fence(), {8, 8}, lag_of(3s)),

@@ -359,6 +359,8 @@ void CaseAttempt::decide_verdict(const CaseSpec& spec, const fs::path& case_dir,
       record.fail(FailureClass::expectation, missing);
   if (!record.failed())
     for (const Finding& lost : record.lost_lines()) record.fail(FailureClass::infra, lost);
+  if (record.failed() && result.cluster && !result.cluster->other_stack.empty())
+    record.add_metric(kTokenMetric, to_seconds(lab_.topology_for(spec).token));
   result.ended = Clock::now();
   record.copy_to(result);
   // A wait that a death has aborted reports only the text of that finding.
