@@ -12,9 +12,9 @@ namespace sibling_path_cases {
 
 /// Each change needs a power cut of its own, because a sync commits all earlier changes too.
 void add_power_cut_after(ProgramVolume& volume, const std::string& change, const std::string& sync = "") {
-  // durability.calls has the same writes with O_SYNC and O_DSYNC, which work despite this bug.
-  if (contains(change, " sync=") && volume.avoids("dsync-write-lost", change)) return;
-  volume.add("node1 {}\n{}power-cut lose-percent=100", change, sync);
+  // durability.calls has buffered writes with O_SYNC and O_DSYNC, which work despite this bug.
+  const bool needs_fsync = contains(change, " sync=") && volume.avoids("dsync-write-lost", change);
+  volume.add("node1 {}\n{}power-cut lose-percent=100", change, needs_fsync ? "node1 fsync a\n" : sync);
 }
 
 void sync_each_change(ProgramVolume& volume, bool data_only) {

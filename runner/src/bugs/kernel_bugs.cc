@@ -128,8 +128,8 @@ bool avoid_known_bug(Lab& lab, const std::string& id, const std::string& step) {
   if (const KnownBugPolicy* policy = lab.known_bug_policy();
       policy != nullptr && policy->lists_omitted_steps) {
     const std::string name = step.empty() ? "the step for " + id : step;
-    if (name == policy->restored_step) return false;
     lab.record().add_metric(std::string(kOmittedStepPrefix) + name, 1);
+    if (name == policy->restored_step) return false;
   }
   lab.record().note_known_bug(id, bug_effect::kAvoided);
   return true;

@@ -15,7 +15,7 @@ struct KnownBugPolicy {
   /// Cases omit the steps for the bugs of this kernel, instead of those of their nodes. Both sides of a
   /// comparison must run the same steps.
   std::optional<KernelBuild> kernel_for_steps = {};
-  /// --known-bugs verify: a case reports each omitted step as a metric with kOmittedStepPrefix.
+  /// --known-bugs verify: a case reports each omitted or restored step as a metric with kOmittedStepPrefix.
   bool lists_omitted_steps = false;
   std::string restored_step = {};  ///< the step that runs although the kernel may have its bug
 };

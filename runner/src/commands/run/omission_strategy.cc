@@ -3,6 +3,9 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
+#include "base/strings.h"
 #include "run/worker_pool.h"
 
 namespace o2lab {
@@ -40,7 +43,12 @@ std::optional<Trial> OmissionStrategy::next_trial(const Trial*) {
 
 void OmissionStrategy::on_result(const Trial& trial, CaseResult& result) {
   const std::vector<std::string> steps = take_omitted_steps(result);
-  if (!trial.restored_step.empty()) return judge_restored_step(trial, result);
+  if (!trial.restored_step.empty()) {
+    // A trial that has not reached the step says nothing about it.
+    if (result.has_verdict() && std::ranges::count(steps, trial.restored_step) > 0)
+      judge_restored_step(trial, result);
+    return;
+  }
   expected_failures_.apply_to_result(result, run_dir_);
   omitted_steps_ += static_cast<int>(steps.size());
   // If the case fails without the step, its failure with the step proves nothing.
@@ -50,18 +58,24 @@ void OmissionStrategy::on_result(const Trial& trial, CaseResult& result) {
                       .as = fmt::format("{}/omitted_{}", result.name, i + 1),
                       .known_red = true,
                       .label = steps[i],
+                      .keeps_clock = true,
                       .restored_step = steps[i]});
 }
 
 void OmissionStrategy::judge_restored_step(const Trial& trial, CaseResult& result) {
-  fmt::print(stderr, "o2lab: {} with {}: {}\n", trial.test, trial.restored_step, name_of(result.verdict));
-  if (!result.has_verdict()) return;
+  const std::string line =
+      fmt::format("{} with {}: {}\n", trial.test, trial.restored_step,
+                  result.verdict == Verdict::pass ? "passes" : first_line(result.reason()));
+  fmt::print(stderr, "o2lab: {}", line);
+  outcomes_ += line;
   if (result.verdict == Verdict::fail) {
     ++failing_steps_;
     result.expected = "the case omits " + trial.restored_step;
   } else if (trial.side + 1 < max_trials_) {
     // The seed stays, because the steps of a case may depend on it.
-    ++queue_.emplace_back(trial).side;
+    Trial& again = queue_.emplace_back(trial);
+    ++again.side;
+    again.is_independent = true;
   } else {
     ++passing_steps_;
     result.verdict = Verdict::fail;
@@ -76,7 +90,8 @@ Strategy::Conclusion OmissionStrategy::conclude(WorkerPool& pool) {
   const int untested = omitted_steps_ - failing_steps_ - passing_steps_;
   if (pool.result().unfinished.empty() && (untested > 0 || !queue_.empty()))
     pool.result().unfinished = "not all omitted steps have a verdict";
-  return {.text = fmt::format("omitted steps: {} fail, {} pass, {} have no verdict\n", failing_steps_,
+  return {.files = {{"omissions.txt", outcomes_}},
+          .text = fmt::format("omitted steps: {} fail, {} pass, {} have no verdict\n", failing_steps_,
                               passing_steps_, untested)};
 }
 

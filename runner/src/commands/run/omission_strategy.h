@@ -29,6 +29,7 @@ class OmissionStrategy : public Strategy {
   const int max_trials_;
   fs::path run_dir_;
   std::deque<Trial> queue_;
+  std::string outcomes_;  ///< one line for each trial of a step
   int omitted_steps_ = 0, failing_steps_ = 0, passing_steps_ = 0;
 };
 

@@ -17,12 +17,15 @@ class OmissionStrategyTest : public StrategyTest {
     return make_pool([&](const Trial& trial) {
              CaseResult result = script(trial);
              for (const std::string step : {"a", "b"})
-               if (step != trial.restored_step) result.add_metric(std::string(kOmittedStepPrefix) + step, 1);
+               if (reaches_steps_ || trial.restored_step.empty())
+                 result.add_metric(std::string(kOmittedStepPrefix) + step, 1);
              return result;
            })
         .run_to_end(strategy)
         .text;
   }
+
+  bool reaches_steps_ = true;
 };
 
 TEST_F(OmissionStrategyTest, PassesIfEachOmittedStepFails) {
@@ -45,6 +48,13 @@ TEST_F(OmissionStrategyTest, ReportsAStepThatPassesInAllItsTrials) {
 TEST_F(OmissionStrategyTest, ACaseThatFailsAnywayConfirmsNoOmission) {
   EXPECT_EQ(verify([](const Trial&) { return timed_out(); }),
             "omitted steps: 0 fail, 0 pass, 2 have no verdict\n");
+}
+
+TEST_F(OmissionStrategyTest, AFailureBeforeTheStepConfirmsNoOmission) {
+  reaches_steps_ = false;
+  EXPECT_THAT(verify([](const Trial& trial) { return trial.restored_step.empty() ? passed() : timed_out(); }),
+              testing::HasSubstr("2 have no verdict"));
+  EXPECT_EQ(exit_code_of(pool_->result()), 1);
 }
 
 }  // namespace o2lab::omission_strategy_test

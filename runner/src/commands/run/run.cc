@@ -62,7 +62,10 @@ int verify_omissions(RunArguments options, const ExpectedFailures& expected, con
   options.run.known_bugs.lists_omitted_steps = true;
   std::vector<std::string> cases;
   for (const RegisteredCase* one : cases_selected_by(options))
-    if (case_skip_reason(options.run, one->spec).empty()) cases.push_back(one->full_name());
+    if (const std::string reason = case_skip_reason(options.run, one->spec); reason.empty())
+      cases.push_back(one->full_name());
+    else
+      fmt::print("o2lab: {} is skipped: {}\n", one->full_name(), reason);
   OmissionStrategy strategy(cases, expected, options.repeat);
   return run_trials(strategy, options.run, pool_limits_for(options), stop);
 }
