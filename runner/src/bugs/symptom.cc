@@ -44,13 +44,21 @@ std::optional<std::string> finding_line_matching(const Finding& finding, const s
   return {};
 }
 
+/// `entry` is an element of Symptom::fsck_codes, and `part` has the lines of one problem code.
+bool is_listed_damage(const std::string& entry, const Finding& part) {
+  const std::string code = entry.substr(0, entry.find(' ')), text = trimmed(entry.substr(code.size()));
+  return id_of(part).what == "[" + code + "]" &&
+         std::ranges::all_of(split_lines(part.text),
+                             [&](const std::string& line) { return contains(line, text); });
+}
+
 /// Returns whether the symptom explains `part`. split_by_fsck_problem_code() splits an fsck finding into one
 /// part per problem code; any other finding is its own only part.
 bool symptom_explains_damage(const Symptom& symptom, const Finding& finding, const Finding& part) {
   if (symptom.fsck_codes.empty() || finding.audit != "fsck_clean")
     return finding_line_matching(finding, symptom.finding_regex).has_value();
   return std::ranges::any_of(symptom.fsck_codes,
-                             [&](const std::string& code) { return id_of(part).what == "[" + code + "]"; });
+                             [&](const std::string& entry) { return is_listed_damage(entry, part); });
 }
 
 }  // namespace

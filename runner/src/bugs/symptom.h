@@ -19,8 +19,8 @@ struct Symptom {
   /// failed check or a timeout, a match of only the name of the case's step is enough. For a kernel report, a
   /// node death or an audit finding, the expression must match more than the step name.
   std::string finding_regex;
-  /// The problem codes that fsck.ocfs2 reports for this bug, such as "INODE_COUNT". If the list is empty, an
-  /// fsck finding that matches `finding_regex` is explained completely, whatever codes it contains.
+  /// The problem codes of fsck.ocfs2 for this bug: "CODE", or "CODE TEXT" if each line of the code must have
+  /// TEXT. If the list is empty, an fsck finding that matches `finding_regex` is explained completely.
   std::vector<std::string> fsck_codes = {};
   bool operator==(const Symptom&) const = default;
 };

@@ -57,6 +57,13 @@ TEST(FindingId, ManyLinesOfOneDamageDoNotHideAnotherKind) {
   EXPECT_TRUE(damage.ends_with("[DUP_CLUSTERS_CLONE] Cluster 9\nand 20 more\n")) << damage;
 }
 
+TEST(FindingId, ManyLeakedClustersDoNotHideAFreeClusterInUse) {
+  std::string output;
+  for (int i = 0; i < 30; ++i) output += fmt::format("[CLUSTER_ALLOC_BIT] Cluster {} is marked\n", i);
+  const std::string in_use = "[CLUSTER_ALLOC_BIT] Cluster 99 is in use\n";
+  EXPECT_TRUE(extract_damage_from_fsck_output(output + in_use).ends_with(in_use + "and 20 more\n"));
+}
+
 TEST(FindingId, AVeryLongLineIsMasked) {
   const std::string line(1 << 20, '7');
   EXPECT_EQ(ids([&](CaseRecord& record) { record_audit(record, "fsck_clean", line); }).size(), 1U);
