@@ -29,7 +29,7 @@ TEST(ShippedBaselines, AMissingFixExcusesOnlyItsOwnTests) {
       ShippedXfstestsBaselines(repository_root()).for_kernel_with({"seek-at-negative-offset"});
   EXPECT_EQ(baseline.at({"o2cb", "generic/448"}).kind, Outcome::fail);
   EXPECT_EQ(baseline.at({"o2cb", "generic/420"}).kind, Outcome::pass);
-  EXPECT_FALSE(baseline.contains({"o2cb", "generic/322"}));
+  EXPECT_FALSE(baseline.contains({"o2cb", "generic/001"}));
 }
 
 TEST(ShippedBaselines, ASlowOrFailingTestIsNoKnownHang) {
