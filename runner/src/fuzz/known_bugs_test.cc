@@ -107,6 +107,22 @@ TEST(KnownFuzzBugs, WrongTimeBelongsToTheCallThatHadToSetIt) {
   EXPECT_FALSE(is_known("clone", "punch"));
 }
 
+TEST(KnownFuzzBugs, FsckMiscountsOnlyAFileThatHasAClusterTwice) {
+  const KnownFuzzBug known =
+      known_fuzz_bugs_of({load_bug(repository_root(), "fsck-aborts-after-dedupe", BugReferences::unchecked)})
+          .back();
+  const auto is_known = [&](const std::string& target, int count) {
+    return known.matches(
+        parse_fuzz_program("volume ocfs2\nnode1 write a length=24576\nnode1 reflink b source=a\n"
+                           "node1 clone-range " +
+                           target + " source=a offset=28672 length=4096 from=4096"),
+        {"fsck-REFCOUNT_COUNT_INVALID", fmt::format("have {} refcount while there are 2 files", count)});
+  };
+  EXPECT_TRUE(is_known("b", 3));
+  EXPECT_FALSE(is_known("b", 1));
+  EXPECT_FALSE(is_known("s/c", 4));
+}
+
 TEST(KnownFuzzBugs, MistakesAreRefusedWithTheirLine) {
   const TemporaryDir dir(fs::temp_directory_path());
   const auto error_of = [&](const std::string& keys) -> std::string {

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Checks that the records in cases/bugs excuse their own findings, and no similar ones.
+#include <gtest/gtest.h>
+
+#include "base/paths.h"
+#include "base/temporary_dir.h"
+#include "bugs/bug_matches.h"
+#include "bugs/toml_entries.h"
+
+namespace o2lab::shipped_symptoms_test {
+
+/// The keys of a sample are described in testdata/symptoms.toml. `from` is replaced by `to` in its texts.
+bool is_excused(const toml::table& sample, const std::string& from = "", const std::string& to = "") {
+  const auto text_at = [&](const char* key) {
+    std::string text = optional_string(sample, key, "sample");
+    const size_t at = text.rfind(from);
+    return at == std::string::npos ? text : text.replace(at, from.size(), to);
+  };
+  const std::vector<Bug> bugs{
+      load_bug(repository_root(), required_string(sample, "bug", "sample"), BugReferences::unchecked)};
+  const std::string name = sample["case"].value_or(bugs.front().case_name);
+  CaseResult result;
+  result.suite = name.substr(0, name.find('.'));
+  result.name = name.substr(name.find('.') + 1);
+  result.verdict = Verdict::fail;
+  result.dir = ".";
+  result.messages = {{.text = text_at("text"),
+                      .kind = sample.contains("audit") ? FindingKind::audit : FindingKind::check,
+                      .audit = optional_string(sample, "audit", "sample")}};
+  const TemporaryDir run(fs::temp_directory_path());
+  write_file(run.path() / "node1.console", text_at("console"));
+  std::vector<Symptom> symptoms;
+  for (const BugMatch& match : match_bugs(bugs, result, run.path())) symptoms.push_back(match.symptom);
+  return unexplained_findings(symptoms, result).empty();
+}
+
+TEST(ShippedSymptoms, ExcuseTheRecordedFindingButNoOtherDamage) {
+  const auto samples = read_toml_entries(repository_root() / "runner/testdata/symptoms.toml", "finding");
+  ASSERT_FALSE(samples.empty());
+  for (const toml::node& node : samples) {
+    const toml::table& sample = *node.as_table();
+    const std::string bug = required_string(sample, "bug", "sample");
+    EXPECT_TRUE(is_excused(sample)) << bug;
+    ASSERT_TRUE(sample["other"].is_table()) << bug;
+    for (const auto& [from, to] : *sample["other"].as_table())
+      EXPECT_FALSE(is_excused(sample, std::string(from.str()), to.value_or(""))) << bug << ": " << from.str();
+  }
+}
+
+}  // namespace o2lab::shipped_symptoms_test
