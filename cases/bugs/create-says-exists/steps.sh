@@ -26,6 +26,9 @@ race() {
 }
 
 node1 'chmod 777 /mnt'
+race '' 'set -o noclobber; echo line >/mnt/f'
+[ "$(nodes 'cat /run/result' | grep -c 'status 0')" = 1 ]
+
 race '' 'echo line >>/mnt/f'
 expect 'status 0' nodes 'xargs </run/result'
 expect 2 node1 'wc -l </mnt/f'
@@ -33,9 +36,6 @@ expect 2 node1 'wc -l </mnt/f'
 race '' 'echo line >/mnt/f'
 expect 'status 0' nodes 'xargs </run/result'
 expect 1 node1 'wc -l </mnt/f'
-
-race '' 'set -o noclobber; echo line >/mnt/f'
-[ "$(nodes 'cat /run/result' | grep -c 'status 0')" = 1 ]
 
 race 'setpriv --reuid 100$(hostname | tr -dc 0-9)' 'umask 077; echo line >>/mnt/f'
 [ "$(nodes 'cat /run/result' | grep -c 'Permission denied')" = 1 ]

@@ -14,5 +14,5 @@ node1 'set -e
   wait $!'
 heal
 node1 'sync; echo 3 >/proc/sys/vm/drop_caches'
-expect '8192*61' node1 'o2work runs /mnt/target | xargs'
 expect '1*62 8191*61' node1 'o2work runs /mnt/source | xargs'
+expect '8192*61' node1 'o2work runs /mnt/target | xargs'

@@ -9,5 +9,5 @@ node1 'xfs_io -f -c "falloc 0 1m" /mnt/spare
   for size in 64m 8m 1m 64k 4k; do while xfs_io -f -c "falloc 0 $size" /mnt/fill$((n += 1)); do :; done; done 2>/dev/null
   rm /mnt/spare; sync'
 node1 '! dd if=/dev/zero of=/mnt/clone bs=16M seek=1 count=1 oflag=direct conv=notrunc' # Linux 6.1 reports EIO instead of ENOSPC
-expect 'the clone has 16 KiB.' node1 'echo "the clone has $(du -k /mnt/clone | cut -f1) KiB."'
 node1 'cmp /mnt/source /mnt/clone'
+expect 'the clone has 16 KiB.' node1 'echo "the clone has $(du -k /mnt/clone | cut -f1) KiB."'

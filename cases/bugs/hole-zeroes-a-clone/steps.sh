@@ -4,8 +4,8 @@
 # Nodes: 1
 # Format: -b 4096 -C 4096
 node1 'cd /mnt; xfs_io -f -c "pwrite -q -S 0x61 0 10k" -c fsync f; cp --reflink=always f g; xfs_io -c "fpunch 0 101k" f'
-expect '10240*61' node1 'sync; echo 3 >/proc/sys/vm/drop_caches; o2work runs /mnt/g | xargs'
-expect '10240*00' node1 'o2work runs /mnt/f | xargs'
+expect '10240*00' node1 'sync; echo 3 >/proc/sys/vm/drop_caches; o2work runs /mnt/f | xargs'
+expect '10240*61' node1 'o2work runs /mnt/g | xargs'
 
 # A hole that starts past EOF copies nothing, so it needs no free space. The file still grows with zeros.
 node1 'cd /mnt; xfs_io -f -c "pwrite -q -S 0x61 0 10k" -c fsync p; cp --reflink=always p q'

@@ -25,8 +25,8 @@ heal
 node1 'set -e
   for f in /mnt/moved /run/moved /mnt/clone /run/clone; do xfs_io -c "pwrite -q -S 0x63 8k 4k" $f; done
   sync; echo 3 >/proc/sys/vm/drop_caches'
+expect '[262144*61]' node1 'echo "[$(o2work runs /mnt/source | xargs)]"'
 expect 'moved=intact clone=intact' node1 'for f in moved clone; do
   if cmp -s /mnt/$f /run/$f; then echo $f=intact; else echo $f=damaged; fi; done | xargs'
-expect '[262144*61]' node1 'echo "[$(o2work runs /mnt/source | xargs)]"'
 expect 'Input/output error' node1 'cat /run/move.log'
 expect 'Input/output error' node1 'cat /run/write.log'
