@@ -18,5 +18,7 @@ for node in node1 node2; do
   wait_until 10 $node 'grep -q "BLK.*use=1" /sys/kernel/debug/o2dlm/*/mle_state'
 done
 sleep 80 # the heartbeat timeout, and the recovery
-wait_until 10 node1 'grep -q a /run/file'
-wait_until 10 node2 'grep -q a /run/file'
+wait_until 10 node1 'grep -q a /run/file ||
+  { echo blocked in $(grep -Ehos "dlm_wait_for_lock_mastery" /proc/[0-9]*/stack | sort -u); false; }'
+wait_until 10 node2 'grep -q a /run/file ||
+  { echo blocked in $(grep -Ehos "dlm_wait_for_lock_mastery" /proc/[0-9]*/stack | sort -u); false; }'

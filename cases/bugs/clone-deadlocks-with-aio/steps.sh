@@ -23,7 +23,8 @@ start node2 stat 'stat /mnt/f'
 wait_until 10 done_or_in node2 stat ocfs2_cluster_lock
 heal
 
-wait_until 15 node1 test -e /run/clone.done
+wait_until 15 node1 'test -e /run/clone.done ||
+  { echo blocked in $(grep -Ehos "inode_dio_wait" /proc/$(cat /run/clone.pid)/stack | sort -u); false; }'
 wait_until 10 node2 test -e /run/stat.done
 wait_until 10 node1 test -e /run/write.done
 node1 "losetup -d $loop"

@@ -20,7 +20,8 @@ start node2 touch 'touch -c -a /mnt/to'
 wait_until 10 sleeps_in node2 touch ocfs2_cluster_lock
 heal
 
-wait_until 10 node1 test -e /run/clone.done
+wait_until 10 node1 'test -e /run/clone.done ||
+  { echo blocked in $(grep -Ehos "ocfs2_(cluster_lock|setattr|xattr_get)" /proc/$(cat /run/clone.pid)/stack | sort -u); false; }'
 wait_until 10 node2 test -e /run/touch.done
 expect '16384*62' node2 'o2work runs /mnt/to | xargs'
 expect -rwxr-xr-x node2 'stat -c %A /mnt/to'

@@ -20,7 +20,8 @@ start node2 touch 'touch -c -a /mnt/to'
 wait_until 10 sleeps_in node2 touch ocfs2_cluster_lock
 heal
 
-wait_until 10 node1 test -e /run/dedupe.done
+wait_until 10 node1 'test -e /run/dedupe.done ||
+  { echo blocked in $(grep -Ehos "ocfs2_(cluster_lock|read_folio|readpage)" /proc/$(cat /run/dedupe.pid)/stack | sort -u); false; }'
 wait_until 10 node2 test -e /run/touch.done
 expect "$(node2 'xfs_io -c fiemap /mnt/from | tail -1')" node2 'xfs_io -c fiemap /mnt/to'
 expect '16384*61' node2 'o2work runs /mnt/to | xargs'

@@ -11,4 +11,6 @@ fault disk-fail node1 --writes --data
 node1 '! xfs_io -d -c "pwrite -q -S 0x41 0 4k" /mnt/clone'
 heal
 node1 sync
+expect '1048576*41' node2 'o2work runs /mnt/source | xargs'
+expect 1048576 node2 'stat -c %s /mnt/clone'
 expect '1048576*41' node2 'o2work runs /mnt/clone | xargs'

@@ -24,6 +24,7 @@ start node2 touch 'touch -c -a /mnt/f'
 wait_until 10 node2 'test -e /run/touch.done || grep -q ocfs2_cluster_lock /proc/$(cat /run/touch.pid)/stack'
 heal
 
-wait_until 10 node1 test -e /run/fiemap.done
+wait_until 10 node1 'test -e /run/fiemap.done ||
+  { echo blocked in $(grep -Ehos "ocfs2_(cluster_lock|fault|page_mkwrite)" /proc/$(cat /run/fiemap.pid)/stack | sort -u); false; }'
 wait_until 10 node2 test -e /run/touch.done
 expect '3 extents: 0 8192 16384' node1 cat /run/extents

@@ -26,7 +26,8 @@ heal
 sleep 70 # the heartbeat timeout, and the recovery
 wait_until 30 node1 'grep -q "^Domain Map: 1 3 4 $" /sys/kernel/debug/o2dlm/*/dlm_state'
 node1 '(cat /mnt/after >/run/after) </dev/null >/dev/null 2>&1 &'
-wait_until 10 node1 'grep -q a /run/before && grep -q b /run/after'
+wait_until 10 node1 'grep -q a /run/before && grep -q b /run/after ||
+  { echo blocked in $(grep -Ehos "dlm_wait_for_lock_mastery" /proc/[0-9]*/stack | sort -u); false; }'
 
 # The requests of node1 must not have left node4 waiting.
 node4 '(cat /mnt/before /mnt/after >/run/both) </dev/null >/dev/null 2>&1 &'

@@ -19,6 +19,7 @@ node1 "(/run/move /mnt/f $goal & echo \$! >/run/pid; wait \$! && touch /run/move
 wait_until 10 node1 'head -1 /proc/$(cat /run/pid)/stack | grep move_extent'
 heal
 
-wait_until 10 node1 test -e /run/move.done
+wait_until 10 node1 'test -e /run/move.done ||
+  { echo blocked in $(grep -Ehos "ocfs2_flush_truncate_log" /proc/[0-9]*/stack | sort -u); false; }'
 expect "0: [0..31]: $goal.." node1 'xfs_io -c fiemap /mnt/f'
 expect '16384*61' node1 'echo 3 >/proc/sys/vm/drop_caches; o2work runs /mnt/f | xargs'

@@ -20,5 +20,6 @@ node1 'cd /mnt; for i in $(seq 60); do flock 9 9<$i & done; wait' &
 wait_until 60 node1 'test $(grep -c "node: *2$" /sys/kernel/debug/o2net/send_tracking) -ge 60'
 wait_until 60 node1 'dmesg | grep "has been idle"'
 node1 'rm /sys/kernel/config/cluster/lab/heartbeat/*/node2 && touch /run/unlinked' &
-wait_until 20 node1 test -e /run/unlinked
+wait_until 20 node1 'test -e /run/unlinked ||
+  { echo blocked in $(grep -Ehos "sk_stream_wait_memory" /proc/[0-9]*/stack | sort -u); false; }'
 wait
