@@ -45,8 +45,11 @@ int main(void) {
   run("umount /mnt && ocfs2_hb_ctl -S -d /dev/shared0 repro");
   run("echo 5 >/proc/sys/kernel/watchdog_thresh && echo 1 >/proc/sys/kernel/softlockup_panic");
   const int lock = lock_configfs_root();
-  run("mount -i -t ocfs2 -o heartbeat=local /dev/shared0 /mnt & "
-      "timeout 20 sh -c \"until grep -q configfs_depend_item /proc/$!/stack; do sleep 0.1; done\"");
+  // Reading the stack of a running task can cause a warning, so it serves only where wchan is always 0.
+  run("file=wchan; if [ $(cat /proc/2/wchan) = 0 ]; then file=stack; fi; "
+      "mount -i -t ocfs2 -o heartbeat=local /dev/shared0 /mnt & "
+      "timeout 20 sh -c \"until grep -qE 'configfs_depend_item|rwsem_down_write' /proc/$!/$file; "
+      "do sleep 0.1; done\"");
   // Opening this file takes o2hb_live_lock.
   run("cat /sys/kernel/debug/o2hb/livenodes");
   close(lock);
