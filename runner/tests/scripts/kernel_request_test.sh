@@ -1,0 +1,88 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Tests which kernel each spelling requests from the program, from a nightly run and from make. The build scripts are stubs that
+# report their input, so nothing is built.
+set -euo pipefail
+
+# shellcheck source=runner/tests/lib/lib.sh
+source "$(dirname "$0")/../lib/lib.sh"
+trap 'rm -rf "$tmp" "$rt"' EXIT
+unset KERNEL KERNEL_SRC KERNEL_CONFIG SERIES FIXES MAKEFLAGS JOBS LABS CASES O2LAB_KEEP_BUILDS GTEST_TOTAL_SHARDS GTEST_SHARD_INDEX
+export O2LAB_ROOT=$tmp/root XDG_CACHE_HOME=$tmp/cache
+
+cd "$tmp"
+mkdir -p root/{kernel-config,images} linux/scripts/kconfig
+ln -s "$repository/lab" root
+ln -s "$repository/kernel-config/versions" root/kernel-config
+touch fix.patch my.config own.deb linux.tar.xz
+for script in kernel-config/{build,binary,variant}.sh images/build.sh; do
+  install /dev/stdin "root/$script" <<'SCRIPT'
+#!/bin/sh
+echo "kernel: error: <${1:-$KERNEL},${KERNEL_SRC##*/},$SERIES,$FIXES>"
+exit 3
+SCRIPT
+done
+printf '%s\n' 'main | cases | KERNEL | | Fencing' 'kasan | cases | kasan | | Fencing' 'old | cases | patched | KERNEL_SRC=6.1 | Fencing' >table
+
+# Reads rows of VARIABLES | COMMAND | PATTERN. The output must match the pattern, and may have a warning only if the pattern has one.
+# A stub reports <KERNEL,KERNEL_SRC,SERIES,FIXES>. The variable STORED is the default kernel that an earlier build has stored.
+check_rows() {
+  local variables command pattern words output
+  while IFS='|' read -r variables command pattern; do
+    read -ra variables <<<"$variables"
+    read -ra words <<<"$command"
+    rm -rf root/build nights && mkdir root/build
+    if [[ ${variables[0]:-} == STORED=* ]]; then echo "${variables[0]#*=}" >root/build/default-kernel; fi
+    command="${variables[*]} ${words[*]}"
+    case ${words[0]} in
+      run) words=("$O2LAB" "${words[@]}" --build-only Fencing) ;;
+      nightly) words=("$O2LAB" "${words[@]}" --table table --keep all --dir nights) ;;
+      make) words+=(-n -C "$repository" -o deps -o runner -o browser -o debugger) ;;
+      *) words=("$O2LAB" "${words[@]}") ;;
+    esac
+    output=$(env "${env_of_lab[@]}" "${variables[@]}" "${words[@]}" 2>&1 </dev/null) || true
+    if [[ $output =~ ${pattern# } && ($pattern == *warning* || $output != *warning:*) ]]; then ok "$command"; else not_ok "$command" "$output"; fi
+  done
+}
+
+# The spellings of the releases.
+check_rows <<'TABLE'
+                                 | run                                     | <stock,,,>
+                                 | run --kernel patched                    | <stock,,,>
+                                 | run --kernel stock@none                 | <stock@none,,,>
+                                 | run --kernel=patched@05                 | <stock@05,,,>
+                                 | run --kernel 6.12                       | <debian,,,>
+                                 | run --kernel debian-7.3                 | <debian-7.3,,,>
+                                 | run --kernel linux-image-6.1.0-47-amd64 | <debian-6.1.0-47-amd64,,,>
+                                 | run --kernel ./linux                    | <lab,linux,none,>
+                                 | run --kernel linux.tar.xz               | <lab,linux.tar.xz,none,>
+                                 | run --kernel own.deb                    | <binary-own-[0-9a-f]{6},,,>
+STORED=debug                     | run                                     | <debug,,,>
+STORED=debug KERNEL_SRC=6.1      | run                                     | <stock,6.1,,>
+KERNEL_SRC=./linux               | run                                     | <lab,linux,,>
+KERNEL_SRC=linux SERIES=none     | run --kernel kasan                      | <kasan,linux,none,>
+SERIES=fix.patch FIXES=none      | run                                     | <stock,,fix.patch,none>
+SERIES=none                      | run --kernel debian                     | <debian,
+SERIES=fix.patch                 | run --kernel own.deb                    | gets no patches
+KERNEL_CONFIG=my.config          | run                                     | <custom,,,>
+KERNEL_CONFIG=my.config          | run --kernel lab                        | has its own configuration
+KERNEL=nonsense                  | run --kernel lab                        | <lab,,,>
+KERNEL=nonsense                  | run --help                              | --selection
+KERNEL=debug                     | build patched                           | <stock,,,>
+STORED=debug                     | nightly --only main                     | <stock,6.12,,>
+KERNEL=debug                     | nightly --only main                     | <debug,6.12,,>
+KERNEL_CONFIG=my.config          | nightly --only main                     | <custom,6.12,,>
+KERNEL_SRC=./linux               | nightly --only main                     | <lab,linux,,>
+KERNEL_SRC=./linux SERIES=none   | nightly --only kasan                    | <kasan,linux,none,>
+KERNEL=./linux                   | nightly --only main                     | <lab,linux,none,>
+KERNEL=./linux                   | nightly --only old                      | <stock,6.1,,>
+                                 | make kernel                             | build-kernel.sh 'stock'
+KERNEL=patched@05                | make kernel                             | build-kernel.sh 'stock@05'
+KERNEL=debian                    | make kernel                             | build-kernel.sh 'debian'
+KERNEL_SRC=/                     | make kernel                             | build-kernel.sh 'lab'
+KERNEL_CONFIG=my.config          | make kernel                             | build-kernel.sh 'custom'
+KERNEL=6.1.0-47-amd64            | make kernel                             | o2lab build '6.1.0-47-amd64'
+JOBS=8                           | make lab-nightly LABS=3 CASES=Fencing   | PATTERNS="Fencing".*--jobs '3'
+TABLE
+
+summary
