@@ -10,6 +10,7 @@
 #include "cluster/suite_disk.h"
 #include "kernel/custom_kernels.h"
 #include "kernel/kernel_ref.h"
+#include "kernel/kernel_request.h"
 #include "kernel/layers.h"
 #include "kernel/mount_options.h"
 #include "kernel/node_builds.h"
@@ -99,7 +100,7 @@ void assign_kernels_with_options(RunOptions& run, const std::vector<const Regist
   std::vector<std::string> selected, assigned;
   for (const RegisteredCase* one : cases)
     for (const std::string& kernel : kernel_flavours_for_case(run, one->spec)) selected.push_back(kernel);
-  reject_unused_kernel_config(selected);
+  kernel_request().reject_unused_config(selected);
   for (const RegisteredCase* one : cases) {
     const std::string given = effective_flavour(one->spec, run.flavour);
     const std::string kernel = kernel_for_case(run, one->spec, given, stop);

@@ -23,7 +23,7 @@ std::string common_kernel_for_cases(const RunOptions& run, const std::vector<con
                                     const std::string& kernel, const StopFd& stop);
 
 /// Builds a kernel for each case that requires options, and makes the case use it. If no case is left on the
-/// kernel of the run, that of the first case replaces it. Calls reject_unused_kernel_config() first.
+/// kernel of the run, that of the first case replaces it. Rejects an unused KERNEL_CONFIG first.
 void assign_kernels_with_options(RunOptions& run, const std::vector<const RegisteredCase*>& cases,
                                  const StopFd& stop);
 

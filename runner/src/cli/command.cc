@@ -14,8 +14,8 @@
 #include "caseapi/case_library.h"
 #include "cli/remote_host.h"
 #include "kernel/builds.h"
-#include "kernel/custom_kernels.h"
 #include "kernel/kernel_argument.h"
+#include "kernel/kernel_request.h"
 #include "run/admission.h"
 #include "run/run_trials.h"
 #include "script/script_case.h"
@@ -98,8 +98,8 @@ void normalize_run_options(RunOptions& run, CommandLine& line, bool supports_rem
   std::vector<std::string> argv = line.args;
   argv.insert(argv.begin(), line.program);
   run.command = shell_line(argv);
-  if (has_kernel_config_variable())
-    run.command.insert(0, fmt::format("KERNEL_CONFIG={} ", shell_line({std::getenv("KERNEL_CONFIG")})));
+  for (const auto& [name, value] : kernel_request().build_variables())
+    run.command.insert(0, fmt::format("{}={} ", name, shell_line({value})));
   if (line.shard.total > 1)
     run.command.insert(
         0, fmt::format("GTEST_TOTAL_SHARDS={} GTEST_SHARD_INDEX={} ", line.shard.total, line.shard.index));
@@ -126,10 +126,40 @@ std::string kernel_option_error(std::string& text) try {
   return error.what();
 }
 
+std::string kernel_of_variable(const std::string& otherwise) {
+  std::string kernel = kernel_request().kernel;
+  if (kernel.empty()) return otherwise;
+  std::string error = kernel_option_error(kernel);
+  if (error.empty()) error = flavour_error(repository_root(), kernel);
+  if (!error.empty()) fail(ErrorKind::input, "KERNEL={}: {}", kernel_request().kernel, error);
+  return kernel;
+}
+
+void apply_kernel_variable(Args& args, std::set<std::string> overriding_options) {
+  overriding_options.insert({"--kernel", "--plan", "--resume", "--lab", "--help", "-h"});
+  const auto overrides = [&](const std::string& word) {
+    return overriding_options.contains(word.substr(0, word.find('=')));
+  };
+  std::vector<std::string>& words = args.arguments();
+  CommandLine& line = args.command_line();
+  if (line.resumed || std::any_of(words.begin(), std::ranges::find(words, "--"), overrides) ||
+      kernel_of_variable("").empty())
+    return;
+  words.insert(words.begin() + 1, {"--kernel", kernel_request().kernel});
+  line.args.insert(std::ranges::find(line.args, "--"), {"--kernel", kernel_request().kernel});
+}
+
+std::vector<std::string> warn_of_unused_variables(const std::vector<std::string>& kernels) {
+  std::vector<std::string> warnings = kernel_request().unused_variable_warnings(repository_root(), kernels);
+  for (const std::string& warning : warnings) fmt::print(stderr, "o2lab: warning: {}\n", warning);
+  return warnings;
+}
+
 void add_kernel_option(Args& args, std::string& kernel) {
+  apply_kernel_variable(args);
   args.add(
           "--kernel", kernel,
-          "Your kernel: a source tree, a built tree, .deb or .rpm files, or a directory with vmlinuz and modules. Debian's kernel: debian, or a version such as 7.3 or 6.1.0-18-amd64. With the lab's fixes and membership patches: patched, lab, debug, kasan or gcov; FLAVOUR@PART ends the series at that part, and FLAVOUR@none applies no patch")
+          "Your kernel: a source tree, a built tree, .deb or .rpm files, or a directory with vmlinuz and modules. Debian's kernel: debian, or a version such as 7.3 or 6.1.0-18-amd64. With the lab's fixes and membership patches: patched, lab, debug, kasan or gcov; FLAVOUR@PART ends the series at that part, and FLAVOUR@none applies no patch. Variable: KERNEL")
       .shows_default(kernel_name_for_users(kernel))
       .checked_by(kernel_option_error);
 }

@@ -59,6 +59,15 @@ void load_cases();
 
 /// The validator of an option that takes a kernel. Replaces `text` by the name of the kernel.
 std::string kernel_option_error(std::string& text);
+/// Returns the name of the kernel in the variable KERNEL, or `otherwise` if that is not set. Throws
+/// ErrorKind::input if there is no such kernel.
+std::string kernel_of_variable(const std::string& otherwise);
+/// Turns the variable KERNEL into the option --kernel, unless an option determines the kernel. The stored
+/// command line then names the kernel, for --resume and for reports.
+void apply_kernel_variable(Args& args, std::set<std::string> overriding_options = {});
+/// Prints and returns KernelRequest::unused_variable_warnings(), for RunOptions::warnings.
+std::vector<std::string> warn_of_unused_variables(const std::vector<std::string>& kernels);
+/// Declares --kernel, and calls apply_kernel_variable().
 void add_kernel_option(Args& args, std::string& kernel);
 /// Declares -j and --jobs. The value "auto" is stored as 0.
 void add_jobs_option(Args& args, int& jobs, const std::string& help);

@@ -15,6 +15,7 @@
 #include "kernel/builds.h"
 #include "kernel/cache.h"
 #include "kernel/kernel_ref.h"
+#include "kernel/kernel_request.h"
 #include "kernel/node_builds.h"
 #include "reproducer/reproducer_file.h"
 #include "worker/preflight.h"
@@ -54,9 +55,9 @@ void update_kernel_of_case(const RunOptions& run, const CaseSpec& spec, const Ke
       (is_other && is_whole_compile && !kernel_is_built(run.repository, base.name())))
     return;
   // With the source of the run, another flavour would be compiled from scratch, and stock cannot use a tree.
-  const std::string source = build_variable("KERNEL_SRC");
+  const KernelRequest& request = kernel_request();
   const bool keeps_source =
-      is_other && !source.empty() && (is_whole_compile || contains(source, "/") || fs::exists(source));
+      is_other && !request.source.empty() && (is_whole_compile || request.has_source_path());
   try {
     update_kernel(run.repository, kernel.name(),
                   {needs_all_modules, kernel.name() != effective_flavour(spec, run.flavour), keeps_source},

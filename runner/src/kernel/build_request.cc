@@ -9,6 +9,7 @@
 
 #include "base/strings.h"
 #include "kernel/builds.h"
+#include "kernel/kernel_request.h"
 
 namespace o2lab {
 
@@ -94,8 +95,7 @@ BuildVariables effective_variables(const fs::path& repository, const KernelRef& 
   BuildVariables out = requested_variables(repository, kernel);
   // Any other name stands for one particular source and set of patches.
   if (!kernel.is_flavour() || kernel.name().starts_with("custom-")) return out;
-  for (const char* name : {"KERNEL_SRC", "SERIES", "FIXES"})
-    if (std::string value = build_variable(name); !value.empty()) out[name] = std::move(value);
+  for (const auto& [name, value] : kernel_request().build_variables()) out[name] = value;
   return out;
 }
 

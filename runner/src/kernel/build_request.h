@@ -26,7 +26,7 @@ void define_kernel(const KernelRef& kernel, BuildVariables request);
 /// Returns the variables of kernel-config/build.sh for a kernel without a variant. The result is empty if the
 /// way to build it is unknown, as for the temporary kernels of `o2lab bisect`.
 BuildVariables requested_variables(const fs::path& repository, const KernelRef& kernel);
-/// Like requested_variables(), but KERNEL_SRC, SERIES and FIXES in the environment take precedence.
+/// Like requested_variables(), but the variables of kernel_request() take precedence.
 BuildVariables effective_variables(const fs::path& repository, const KernelRef& kernel);
 /// Stores requested_variables(), so that a build with other variables does not change them.
 void preserve_build_request(const fs::path& repository, const KernelRef& kernel);

@@ -12,8 +12,8 @@
 #include "base/installed.h"
 #include "base/strings.h"
 #include "kernel/build_request.h"
-#include "kernel/custom_kernels.h"
 #include "kernel/kernel_ref.h"
+#include "kernel/kernel_request.h"
 
 namespace o2lab {
 
@@ -82,12 +82,9 @@ bool kernel_is_built(const fs::path& repository, const std::string& flavour) {
 }
 
 std::string default_kernel(const fs::path& repository) {
-  if (has_kernel_config_variable()) return "custom";
-  const std::string source = build_variable("KERNEL_SRC");
-  // The flavour stock needs Debian's prebuilt kernel, so it cannot be built from a user's tree.
-  if (contains(source, "/") || exists_or_is_unreadable(source)) return "lab";
-  if (std::string last = recorded_default_kernel(repository); source.empty() && !last.empty()) return last;
-  if (is_installed() || !source.empty()) return "stock";
+  if (std::string implied = kernel_request().implied_flavour(); !implied.empty()) return implied;
+  if (std::string last = recorded_default_kernel(repository); !last.empty()) return last;
+  if (is_installed()) return "stock";
   const fs::path builds = KernelRef::links_dir(repository);
   for (const char* flavour : {"stock", "lab", "custom"})
     if (exists_or_is_unreadable(builds / flavour)) return flavour;

@@ -13,6 +13,7 @@
 #include "kernel/build_request.h"
 #include "kernel/build_script.h"
 #include "kernel/kernel_ref.h"
+#include "kernel/kernel_request.h"
 
 namespace o2lab {
 
@@ -81,20 +82,6 @@ std::set<unsigned> possible_hz_of(const KernelBuild& kernel) {
   return {hz};
 }
 
-bool has_kernel_config_variable() {
-  return !build_variable("KERNEL_CONFIG").empty();
-}
-
-void reject_unused_kernel_config(const std::vector<std::string>& kernels) {
-  if (!has_kernel_config_variable() || kernels.empty() ||
-      std::ranges::any_of(kernels, [](const std::string& kernel) { return KernelRef(kernel).is_custom(); }))
-    return;
-  fail(
-      ErrorKind::input,
-      "KERNEL_CONFIG is set, but the kernel {} has its own configuration: select the kernel custom (unpatched: custom@none), or unset the variable",
-      kernels.front());
-}
-
 bool is_custom_kernel_with(const fs::path& repository, const std::string& kernel, const std::string& option) {
   const KernelRef ref(kernel);
   return ref.is_custom() &&
@@ -108,7 +95,7 @@ std::string build_kernel_with_options(const fs::path& repository, const std::str
   const KernelRef ref(kernel);
   const KernelRef base = ref.base();
   // The existing build of the flavour custom may be from another KERNEL_CONFIG.
-  const bool may_be_stale = base.name() == "custom" && has_kernel_config_variable();
+  const bool may_be_stale = base.name() == "custom" && !kernel_request().config.empty();
   const std::string sample = kernel_is_built(repository, kernel) ? kernel : base.name();
   if (!may_be_stale && kernel_is_built(repository, sample)) {
     const KernelBuild build = load_kernel(repository, sample);

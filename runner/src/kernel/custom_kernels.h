@@ -36,11 +36,6 @@ std::string build_custom_kernel(const fs::path& repository, const std::string& k
                                 const KernelOptions& options, const std::set<std::string>& modules,
                                 const StopFd& stop, std::FILE* progress);
 
-/// True if the environment variable KERNEL_CONFIG names the configuration of the flavour custom.
-bool has_kernel_config_variable();
-/// Throws ErrorKind::input if KERNEL_CONFIG is set and none of the kernels of a command is built from it.
-void reject_unused_kernel_config(const std::vector<std::string>& kernels);
-
 /// True if `kernel` is a built custom kernel with this option set to y. The name of such a kernel does not
 /// show whether it has KASAN, lockdep or gcov.
 bool is_custom_kernel_with(const fs::path& repository, const std::string& kernel, const std::string& option);

@@ -125,6 +125,16 @@ KernelRef resolve_kernel_argument(const std::string& text, const fs::path& direc
   return kernel;
 }
 
+KernelSource source_of_kernel_argument(const std::string& text) {
+  if (!is_kernel_path(text, ".")) return {};
+  const fs::path path = kernel_path_of(text, ".");
+  std::error_code ignored;
+  for (const fs::path& source : {path / "source", path})
+    if (is_tarball_name(source) || kernel_path_exists(source / "scripts/kconfig"))
+      return {fs::canonical(source, ignored), !is_unbuilt_source(path)};
+  return {};
+}
+
 void join_package_arguments(std::vector<std::string>& arguments) {
   for (size_t i = 1; i < arguments.size() && arguments[i] != "--"; ++i) {
     if (arguments[i - 1] != "--kernel" && arguments[i - 1] != "--against" && arguments[0] != "build")

@@ -15,6 +15,12 @@ namespace o2lab {
 /// not checked.
 KernelRef resolve_kernel_argument(const std::string& text, const fs::path& directory = ".");
 
+struct KernelSource {
+  fs::path path;          ///< a tree or a tarball; empty for a name or a package
+  bool is_built = false;  ///< the user has compiled the kernel
+};
+KernelSource source_of_kernel_argument(const std::string& text);
+
 /// Joins the packages that follow --kernel, --against or the command build into one value, because the shell
 /// expands *.deb.
 void join_package_arguments(std::vector<std::string>& arguments);

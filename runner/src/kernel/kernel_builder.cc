@@ -10,6 +10,7 @@
 #include "base/strings.h"
 #include "kernel/build_request.h"
 #include "kernel/builds.h"
+#include "kernel/kernel_request.h"
 #include "kernel/source_commit.h"
 
 namespace o2lab {
@@ -37,7 +38,7 @@ bool has_deferred_modules(const KernelBuild& kernel) {
 }
 
 std::string KernelBuilder::chosen_source() const {
-  return source_.value_or(build_variable("KERNEL_SRC"));
+  return source_.value_or(kernel_request().source);
 }
 
 BuildVariables KernelBuilder::source_variables(const std::string& flavour) const {
@@ -97,16 +98,11 @@ std::vector<SeriesPatch> KernelBuilder::list_series_files(const std::string& ser
 }
 
 void KernelBuilder::build(const KernelRef& kernel, BuildVariables variables, std::FILE* progress) const {
-  if (const std::string series = build_variable("SERIES");
-      kernel.is_from_files() && !series.empty() && series != "none")
+  if (kernel.is_from_files() && kernel_request().has_patches())
     fail(
         ErrorKind::input,
         "SERIES={}: a kernel that is given by its path gets no patches: unset SERIES, or give the tree as KERNEL_SRC",
-        series);
-  if (const std::string source = build_variable("KERNEL_SRC");
-      kernel.is_from_files() && contains(source, "/"))
-    fmt::print(stderr, "o2lab: warning: KERNEL_SRC={} does not apply to the kernel {}\n", source,
-               kernel.name());
+        kernel_request().series);
   std::vector<std::string> command{kKernelBuildScript};
   if (variables.contains(kKernelFilesVariable)) {
     command = split_at(variables[kKernelFilesVariable], '\t');
@@ -119,7 +115,7 @@ void KernelBuilder::build(const KernelRef& kernel, BuildVariables variables, std
   }
   run_patch_script(repository_, command, variables, stop_, progress);
   // The user's KERNEL_LINK leaves the usual link at an older build.
-  if (variables.contains(kOnDemandVariable) || build_variable("KERNEL_LINK").empty())
+  if (variables.contains(kOnDemandVariable) || kernel_request().link.empty())
     record_source_commit(kernel.dir(repository_));
 }
 

@@ -14,6 +14,7 @@
 #include "kernel/build_request.h"
 #include "kernel/builds.h"
 #include "kernel/kernel_builder.h"
+#include "kernel/kernel_request.h"
 
 namespace o2lab {
 
@@ -44,7 +45,8 @@ bool warn_if_link_is_read_only(const fs::path& link) {
 /// Returns a path in this variable of a request that no longer exists; empty if there is none.
 std::string missing_input_in(BuildVariables variables, const char* name) {
   for (const std::string& path : split_at(variables[name], '\t'))
-    if (path.starts_with('/') && path != build_variable(name) && ::access(path.c_str(), F_OK) != 0)
+    if (path.starts_with('/') && path != kernel_request().build_variables()[name] &&
+        ::access(path.c_str(), F_OK) != 0)
       return path;
   return "";
 }
@@ -63,7 +65,7 @@ void require_requested_sources(const KernelRef& kernel, const BuildVariables& va
 BuildVariables variables_for_variant(const KernelRef& kernel, BuildVariables variables) {
   const std::string variant = kernel.variant();
   const bool names_part = variant == "fixes" || parse_number<int>(variant).has_value();
-  if (names_part && variables["SERIES"] == "none") variables["SERIES"] = build_variable("SERIES");
+  if (names_part && variables["SERIES"] == "none") variables["SERIES"] = kernel_request().series;
   return variables;
 }
 

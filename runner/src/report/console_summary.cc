@@ -134,7 +134,7 @@ std::string console_summary(const RunResult& run, const fs::path& run_dir, bool 
   add_slowest_cases(out, run.cases);
   for (const std::string& line : skip_lines(run.cases)) out.line("skipped", line);
   for (const std::string& line : retry_lines(run.cases)) out.line("retried", line);
-  for (const std::string& line : warning_lines(run.cases)) out.line("warning", line);
+  for (const std::string& line : warning_lines(run)) out.line("warning", line);
   add_failures(out, run, run_dir);
   add_known_failures(out, run.cases);
   const std::vector<std::string> repetitions = repeated_case_summary_lines(run);

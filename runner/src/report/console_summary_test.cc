@@ -126,5 +126,11 @@ TEST(ConsoleSummary, KeepsTheReasonAtTheEndOfALongMessage) {
   EXPECT_THAT(console_summary(run, "r"), HasSubstr(": Device or resource busy\n"));
 }
 
+TEST(ConsoleSummary, RepeatsTheWarningsAboutTheInput) {
+  RunResult run;
+  run.statistics["input_warnings"] = nlohmann::json::array({"SERIES=a does not apply"});
+  EXPECT_THAT(console_summary(run, "r"), HasSubstr("warning   SERIES=a does not apply\n"));
+}
+
 }  // namespace console_summary_test
 }  // namespace o2lab

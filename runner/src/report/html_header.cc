@@ -142,7 +142,7 @@ std::string run_header_html(const RunResult& run, const CaseLabels& labels, cons
   if (const auto errors = n.errors - std::ranges::count_if(run.cases, is_setup_failure); errors > 0)
     out += fmt::format("<p>{} of the failures {} (INFRA), which says nothing about the kernel.</p>\n", errors,
                        errors == 1 ? "is an infrastructure error" : "are infrastructure errors");
-  out += failure_list_html(run, labels, sections) + caveat_lines_html("Warning", warning_lines(run.cases)) +
+  out += failure_list_html(run, labels, sections) + caveat_lines_html("Warning", warning_lines(run)) +
          caveat_lines_html("Retried", retry_lines(run.cases)) +
          caveat_lines_html("Skipped", skip_lines(run.cases));
   if (const std::string omitted = omitted_cases_text(run); !omitted.empty())

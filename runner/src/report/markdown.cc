@@ -74,7 +74,7 @@ std::string markdown_summary(const RunResult& run) {
   std::vector<std::string> problems, failed, expected, known, skipped, warnings, retried;
   for (const std::string& line : retry_lines(run.cases))
     retried.push_back(markdown_code(line, kMaxHeadlineBytes));
-  for (const std::string& line : warning_lines(run.cases)) warnings.push_back(markdown_code(line));
+  for (const std::string& line : warning_lines(run)) warnings.push_back(markdown_code(line));
   for (const std::string& line : {known_bugs_summary(run.cases), gone_bugs_summary(run.cases)})
     if (!line.empty()) known.push_back(markdown_code(line));
   for (const std::string& problem : run_level_failures(run)) problems.push_back(markdown_code(problem));

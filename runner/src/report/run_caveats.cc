@@ -12,13 +12,19 @@
 
 namespace o2lab {
 
-std::vector<std::string> warning_lines(const std::vector<CaseResult>& cases) {
+std::vector<std::string> input_warnings_of(const RunResult& run) {
+  if (!run.statistics.contains(kInputWarningsKey)) return {};
+  return run.statistics.at(kInputWarningsKey).get<std::vector<std::string>>();
+}
+
+std::vector<std::string> warning_lines(const RunResult& run) {
+  const std::vector<CaseResult>& cases = run.cases;
   std::map<std::string, std::set<std::string>> cases_by_audit;
   for (const CaseResult& c : cases)
     for (const Finding& warning : c.warnings)
       if (!warning.audit.empty()) cases_by_audit[warning.audit].insert(c.full_name());
   std::set<std::string> seen;
-  std::vector<std::string> out;
+  std::vector<std::string> out = input_warnings_of(run);
   for (const CaseResult& c : cases)
     for (const Finding& warning : c.warnings) {
       const size_t count = cases_by_audit[warning.audit].size();

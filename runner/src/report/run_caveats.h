@@ -13,9 +13,13 @@ namespace o2lab {
 /// The key of RunResult::statistics for the number of standard cases that the selection lab-test has omitted.
 inline constexpr const char* kOmittedCasesKey = "omitted_cases";
 
+/// The key of RunResult::statistics for the warnings about options and variables.
+inline constexpr const char* kInputWarningsKey = "input_warnings";
+
+std::vector<std::string> input_warnings_of(const RunResult& run);
 /// Returns each warning once, however often its case was repeated. The warnings of an audit that warned in
 /// more than two cases are combined into one line.
-std::vector<std::string> warning_lines(const std::vector<CaseResult>& cases);
+std::vector<std::string> warning_lines(const RunResult& run);
 /// Returns one line for each discarded attempt.
 std::vector<std::string> retry_lines(const std::vector<CaseResult>& cases);
 /// Returns "2 cases passed only after a retry", or an empty string.

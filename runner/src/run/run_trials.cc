@@ -63,12 +63,15 @@ int report_run(EndedRun& run, const Strategy::Conclusion& conclusion, const std:
   if (conclusion.code)
     store_conclusion(run.result, {is_incomplete() ? 3 : *conclusion.code, conclusion.headline});
   write_reports(run, conclusion);
-  if (conclusion.print_summary)
+  if (conclusion.print_summary) {
     fmt::print(conclusion.out, "{}",
                console_summary(run.result, run.dir, ::isatty(::fileno(conclusion.out)) == 1));
-  else
+  } else {
     for (const std::string& line : retry_lines(run.result.cases))
       fmt::print(stderr, "o2lab: retried {}\n", line);
+    for (const std::string& line : input_warnings_of(run.result))
+      fmt::print(stderr, "o2lab: warning: {}\n", line);
+  }
   fmt::print(conclusion.out, "{}", conclusion.text);
   std::fflush(conclusion.out);
   for (const std::string& line : run.write_errors) fmt::print(stderr, "o2lab: {}\n", line);
@@ -109,6 +112,7 @@ int run_trials(Strategy& strategy, RunOptions options, WorkerPool::Limits limits
 
   Journal& journal = pool.journal();
   EndedRun run{std::move(pool.result()), pool.run_dir()};
+  if (!options.warnings.empty()) run.result.statistics[kInputWarningsKey] = options.warnings;
   std::string events_error =
       join_events_error(run.dir, run.events, journal.session_count() > 0 ? &journal : nullptr);
   if (events_error.empty()) events_error = pool.timeline_error();

@@ -85,4 +85,24 @@ KERNEL=6.1.0-47-amd64            | make kernel                             | o2l
 JOBS=8                           | make lab-nightly LABS=3 CASES=Fencing   | PATTERNS="Fencing".*--jobs '3'
 TABLE
 
+# A variable means the same everywhere, or gets a warning.
+check_rows <<'TABLE'
+KERNEL=./linux                   | run                                     | <lab,linux,none,>
+STORED=debug KERNEL=patched      | run                                     | <stock,,,>
+KERNEL=6.1                       | build                                   | <debian-6.1,
+KERNEL=./missing                 | run                                     | KERNEL=./missing: .*no such file
+KERNEL=nonsense                  | try fix.patch                           | KERNEL=nonsense: no such flavour
+KERNEL=./linux                   | nightly --only kasan                    | <kasan,linux,none,>
+SERIES=fix.patch                 | run --kernel debian                     | warning: SERIES=fix.patch .* use --kernel patched
+SERIES=fix.patch                 | run --kernel 6.1.0-47-amd64             | warning: .* patched with KERNEL_SRC=6.1[^0-9.]
+SERIES=fix.patch                 | build 5.10                              | warning: .* its source tree
+SERIES=fix.patch                 | run --kernel patched@none               | warning: SERIES=fix.patch
+SERIES=fix.patch KERNEL=debian   | nightly --only main                     | warning: SERIES=fix.patch
+FIXES=core                       | run --kernel ./linux                    | warning: FIXES=core
+FIXES=core SERIES=none           | run                                     | warning: FIXES=core
+KERNEL_SRC=./linux               | run --kernel debian                     | warning: .* use --kernel ./linux
+SERIES=fix.patch KERNEL=debian   | make kernel                             | o2lab build 'debian'
+                                 | make lab-nightly JOBS=2 PATTERNS=Quorum | PATTERNS="Quorum".*--jobs '2'
+TABLE
+
 summary

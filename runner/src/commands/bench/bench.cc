@@ -250,6 +250,7 @@ table explains how to install it.
 Exit code: 0 if all goals are met, otherwise 1.)");
   if (!args.parse()) return 0;
   normalize_run_options(options.run, args.command_line());
+  options.run.warnings = warn_of_unused_variables({options.run.flavour});
   return run_supervised([&](const StopFd& stop) { return run_bench(options, stop); });
 }
 

@@ -15,7 +15,7 @@
 #include "cluster/module_swap.h"
 #include "commands/bisect/bisect_links.h"
 #include "commands/bisect/bisect_strategy.h"
-#include "kernel/custom_kernels.h"
+#include "kernel/kernel_request.h"
 #include "run/run_trials.h"
 #include "worker/lab_context.h"
 
@@ -43,7 +43,7 @@ BisectRequest new_bisect_request(const BisectOptions& options, const RegisteredC
   request.case_name = one.full_name();
   request.kernel = kernel;
   request.topology = options.run.topology;
-  if (const char* source = std::getenv("KERNEL_SRC"); source != nullptr && *source != '\0')
+  if (const std::string& source = kernel_request().source; !source.empty())
     request.source = fs::exists(source) ? fs::absolute(source).native() : source;  // a path or a version
   request.series = series_steps.series();
   request.patches_hash = series_steps.patches_hash();
@@ -108,7 +108,7 @@ int run_bisect(const BisectOptions& options, const StopFd& stop) {
   const std::string kernel =
       record ? record->request().kernel
              : kernel_for_case(run, one.spec, effective_flavour(one.spec, run.flavour), stop);
-  reject_unused_kernel_config({record ? kernel : effective_flavour(one.spec, run.flavour)});
+  kernel_request().reject_unused_config({record ? kernel : effective_flavour(one.spec, run.flavour)});
   const KernelBuilder builder(run.repository, stop,
                               record ? std::optional(record->request().source) : std::nullopt);
   BisectSteps series_steps = BisectSteps::read(builder, series, kernel);

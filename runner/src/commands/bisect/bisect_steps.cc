@@ -4,10 +4,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cstdlib>
 
 #include "base/error.h"
 #include "base/strings.h"
+#include "kernel/kernel_request.h"
 
 namespace o2lab {
 
@@ -16,8 +16,7 @@ namespace {
 /// Returns the series from --series or from the environment variable SERIES; empty if neither is set.
 fs::path chosen_series(const std::string& series) {
   if (!series.empty()) return fs::absolute(series);
-  if (const char* set = std::getenv("SERIES"); set != nullptr && *set != '\0') return fs::absolute(set);
-  return {};
+  return kernel_request().series.empty() ? fs::path() : fs::absolute(kernel_request().series);
 }
 
 std::string hash_of_patches(size_t count, const std::string& contents) {

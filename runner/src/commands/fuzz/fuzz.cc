@@ -136,6 +136,7 @@ Exit: 0 no findings but those of known bugs, 1 a new finding, 3 host error, 4 no
     run.seed = state.settings.seed;
   }
   normalize_run_options(run, args.command_line());
+  run.warnings = warn_of_unused_variables({run.flavour});
   const Shard& shard = args.command_line().shard;
   if (!resume.was_given())
     state.settings = {

@@ -7,9 +7,9 @@
 #include "base/strings.h"
 #include "cli/command.h"
 #include "cli/prepare_run.h"
-#include "kernel/build_request.h"
 #include "kernel/kernel_argument.h"
 #include "kernel/kernel_ref.h"
+#include "kernel/kernel_request.h"
 #include "kernel/node_builds.h"
 
 namespace o2lab {
@@ -23,7 +23,7 @@ struct BuildOptions {
 
 /// kernel-config/build.sh takes another name for the link from the environment.
 KernelRef link_of_build(const KernelRef& kernel) {
-  const std::string link = build_variable("KERNEL_LINK");
+  const std::string& link = kernel_request().link;
   return link.empty() || kernel.has_variant() || kernel.is_from_files() ? kernel : KernelRef(link);
 }
 
@@ -40,6 +40,7 @@ static int run_build(const BuildOptions& options, const StopFd& stop) {
     if (const std::string error = flavour_error(repository, one);
         !image && !error.empty() && (contains(one, ".") || KernelRef(one).is_binary()))
       fail(ErrorKind::input, "{}: {}", text, error);
+    if (!image && KernelRef(one).is_external()) warn_of_unused_variables({one});
     if (options.names.empty())
       build_for_run(options.run, stop);
     else
@@ -55,8 +56,9 @@ int build_command(Args& args) {
   BuildOptions options;
   args.add(
       "NAME", options.names,
-      "Kernel, as for `o2lab run --kernel`, or image (default, stack, suite). Default: the kernel and image that `o2lab run` needs. The variables KERNEL_SRC, SERIES and RELEASE work as with make. To build all that a selection of cases needs, use `o2lab run --build-only`");
+      "Kernel, as for `o2lab run --kernel`, or image (default, stack, suite). Default: the kernel and image that `o2lab run` needs. The variables KERNEL, KERNEL_SRC, SERIES and RELEASE work as with make. To build all that a selection of cases needs, use `o2lab run --build-only`");
   if (!args.parse()) return 0;
+  if (options.names.empty()) options.run.flavour = kernel_of_variable(options.run.flavour);
   return run_supervised([&](const StopFd& stop) { return run_build(options, stop); });
 }
 

@@ -30,7 +30,7 @@
 #include "cli/setting_options.h"
 #include "cluster/node_requirements.h"
 #include "commands/manual/lab_state.h"
-#include "kernel/custom_kernels.h"
+#include "kernel/kernel_request.h"
 #include "kernel/node_builds.h"
 #include "run/activity_line.h"
 #include "run/kernel_choice.h"
@@ -117,7 +117,7 @@ UpOptions with_resolved_topology(UpOptions options) {
 
 /// Also replaces the kernel of `run` if it lacks a required option.
 void build_missing_image_and_kernels(RunOptions& run, const CaseSpec& spec, const StopFd& stop) {
-  reject_unused_kernel_config({run.flavour});
+  kernel_request().reject_unused_config({run.flavour});
   run.flavour = kernel_for_case(run, spec, run.flavour, stop);
   prepare_run(run, stop, find_topology(run.topology).image);
   for (const std::string& kernel : kernel_flavours_for_case(run, spec)) {
@@ -333,6 +333,7 @@ int up_command(Args& args) {
   if (!args.parse()) return 0;
   options.command.insert(options.command.end(), command.begin(), command.end());
   normalize_run_options(options.run, args.command_line());
+  options.run.warnings = warn_of_unused_variables({options.run.flavour});
   if (options.command.empty()) return start_background_lab(options);
   return run_supervised([&](const StopFd& stop) { return run_command_in_temporary_lab(options, stop); });
 }

@@ -118,7 +118,9 @@ std::unique_ptr<TaskLock> hold_tree_at_commit_of_night(Night& night, const Confi
 }
 
 Configuration row_for_tree(Configuration row, const fs::path& tree) {
-  (contains(row.kernel(), "/") ? row.builds.at(0) : row.variables["KERNEL_SRC"]) = tree;
+  const bool is_path = contains(row.kernel(), "/");
+  if (!is_path || row.source() == row.kernel()) row.variables["KERNEL_SRC"] = tree;
+  if (is_path) row.builds.at(0) = tree;
   return row;
 }
 

@@ -137,6 +137,9 @@ class ConfigurationNotes {
   }
 
   void add_build_notes() {
+    if (fs::exists(dir_ / "build.log"))
+      for (const std::string& text : unused_variable_warnings_of(row_))
+        add(Topic::remark, "warning: " + text);
     if (const std::vector<std::string> error = lines_of_file(dir_ / "compile-error"); !error.empty()) {
       add_problem("problems", error.front(), Topic::compile_error);
       keep_open("build", true, error.front());

@@ -10,6 +10,7 @@
 #include "cli/command.h"
 #include "cli/duration_option.h"
 #include "kernel/build_request.h"
+#include "kernel/kernel_request.h"
 
 namespace o2lab {
 
@@ -120,9 +121,9 @@ std::optional<NightOptions> parse_night_options(Args& args) {
   for (const std::string& pattern : split_words(take_variable("PATTERNS"))) out.patterns.push_back(pattern);
   for (const std::string& word : split_words(take_variable("ARGS"))) out.run_arguments.push_back(word);
   out.legs = take_variable("LEGS");
-  out.kernel = take_variable("KERNEL");
+  out.kernel = kernel_request().kernel;
   out.suites = take_variable("SUITES");
-  for (const char* name : {"GTEST_TOTAL_SHARDS", "GTEST_SHARD_INDEX", "GTEST_FILTER", "KERNEL_LINK",
+  for (const char* name : {"GTEST_TOTAL_SHARDS", "GTEST_SHARD_INDEX", "GTEST_FILTER", "KERNEL", "KERNEL_LINK",
                            "MAKEFLAGS", "MAKEOVERRIDES", "CASES", "LABS"})
     ::unsetenv(name);
   std::ranges::replace(only, ',', ' ');
@@ -133,7 +134,7 @@ std::optional<NightOptions> parse_night_options(Args& args) {
   positive_number_or("auto", "--jobs", out.jobs);
   if (out.fail_on != "new" && out.fail_on != "continuing" && out.fail_on != "any")
     fail(ErrorKind::input, "--fail-on {}: must be new, continuing or any", out.fail_on);
-  if (!out.git.empty() && !build_variable("KERNEL_SRC").empty())
+  if (!out.git.empty() && !kernel_request().source.empty())
     fail(ErrorKind::input, "--git and KERNEL_SRC both name a kernel: use only one");
   if (out.starts_plan && (out.action == "build" || !(out.git + out.base + out.table).empty()))
     fail(ErrorKind::input,

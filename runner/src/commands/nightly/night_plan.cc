@@ -8,7 +8,7 @@
 #include "base/strings.h"
 #include "cli/plan.h"
 #include "commands/nightly/night_items.h"
-#include "kernel/build_request.h"
+#include "kernel/kernel_request.h"
 #include "report/outcome.h"
 
 namespace o2lab {
@@ -75,7 +75,7 @@ void load_plan(Night& night) {
     row.name = leg.name;
     row.kind = kCasesKind;
     row.builds = {leg.kernel};
-    row.variables = {{"KERNEL_SRC", build_variable("KERNEL_SRC")}};
+    row.variables = {{"KERNEL_SRC", kernel_request().source}};
     row.options = {"--plan", night.plan_file(), "--leg", leg.name};
     // Like a main configuration, each leg must be complete.
     row.is_main = row.is_planned = true;

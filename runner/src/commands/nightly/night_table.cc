@@ -17,6 +17,7 @@
 #include "commands/nightly/table_columns.h"
 #include "kernel/build_request.h"
 #include "kernel/kernel_argument.h"
+#include "kernel/kernel_request.h"
 
 namespace o2lab {
 
@@ -24,23 +25,39 @@ namespace {
 
 /// Returns a row with the kernel and the variables that every row starts with.
 Configuration row_defaults(const NightOptions& options) {
-  std::string source = build_variable("KERNEL_SRC"), kernel = "stock";
-  if (source.starts_with("~/")) source = build_variable("HOME") + source.substr(1);
-  if (!options.git.empty() || fs::exists(source)) {
-    source = options.git.empty() ? fs::canonical(source) : options.dir / "linux";
-    kernel = "lab";
-  } else if (source.empty()) {
-    source = std::string(kDefaultDebianVersion) + "@latest";
-  }
-  if (!build_variable("KERNEL_CONFIG").empty()) kernel = "custom";
-  if (!options.kernel.empty()) kernel = options.kernel;
-  if (contains(kernel, "/") && fs::exists(kernel)) kernel = fs::canonical(kernel);
+  KernelRequest request = kernel_request();
+  if (!options.git.empty())
+    request.source = options.dir / "linux";
+  else if (fs::exists(request.source))
+    request.source = fs::canonical(request.source);
+  else if (request.source.empty())
+    request.source = std::string(kDefaultDebianVersion) + "@latest";
+  std::string kernel = options.kernel.empty() ? request.implied_flavour() : options.kernel;
+  if (fs::exists(kernel) && (contains(kernel, "/") || !source_of_kernel_argument(kernel).path.empty()))
+    kernel = fs::canonical(kernel);
   Configuration out;
   out.builds = {kernel};
-  out.variables["KERNEL_SRC"] = source;
-  for (const char* name : {"SERIES", "FIXES", "RELEASE", "KERNEL_CONFIG"})
-    if (!build_variable(name).empty()) out.variables[name] = build_variable(name);
+  out.variables = request.build_variables();
+  if (const std::string release = build_variable("RELEASE"); !release.empty())
+    out.variables["RELEASE"] = release;
   return out;
+}
+
+/// With KERNEL=TREE, flavours such as kasan are built from that tree too, without the lab's patches.
+void use_tree_of_kernel(Configuration& row, const NightOptions& options) {
+  const KernelSource tree = source_of_kernel_argument(options.kernel);
+  const auto needs_debian = [](const std::string& build) {
+    return KernelRef(build).base().name() == "stock" || is_debian_name(build);
+  };
+  if (tree.path.empty() || row.has_own_source ||
+      KernelRequest::from_variables(row.variables).has_own_source() ||
+      std::ranges::any_of(row.builds, needs_debian))
+    return;
+  row.variables["KERNEL_SRC"] = tree.path;
+  row.variables.emplace("SERIES", "none");
+  // The base is built from a copy of the tree, and needs the same name.
+  if (!options.base.empty() && !tree.is_built && source_of_kernel_argument(row.kernel()).path == tree.path)
+    row.builds.at(0) = "lab";
 }
 
 std::string table_of_legs(const NightOptions& options) {
@@ -106,6 +123,7 @@ std::vector<Configuration> read_night_table(const NightOptions& options) {
     const std::string place = fmt::format("{}:{}", file, ++number);
     if (trimmed(line).empty() || trimmed(line).starts_with('#')) continue;
     Configuration row = parse_row(line, place, defaults);
+    use_tree_of_kernel(row, options);
     if (std::ranges::count(out, row.name, &Configuration::name) > 0) {
       if (has_legs) continue;
       fail(ErrorKind::input, "{}: {}: an earlier row has this name", place, row.name);
@@ -140,6 +158,13 @@ std::vector<Configuration> rows_concerned_by(const std::vector<Configuration>& t
   }
   if (!out.empty()) out.front().is_main = true;
   return out;
+}
+
+std::vector<std::string> unused_variable_warnings_of(const Configuration& row) try {
+  return KernelRequest::from_variables(row.variables)
+      .unused_variable_warnings(repository_root(), {resolve_kernel_argument(row.kernel()).name()});
+} catch (const Error&) {
+  return {};  // the build reports a missing file
 }
 
 bool item_matches(const std::string& pattern, const std::string& item) {

@@ -34,6 +34,9 @@ std::vector<Configuration> read_night_table(const NightOptions& options);
 std::vector<Configuration> rows_concerned_by(const std::vector<Configuration>& table,
                                              const std::vector<std::string>& changed_files);
 
+/// Returns a warning for each variable of the row that has no effect on its kernel.
+std::vector<std::string> unused_variable_warnings_of(const Configuration& row);
+
 /// True if the pattern matches the item, its suite, or the case of which it is a variant.
 bool item_matches(const std::string& pattern, const std::string& item);
 

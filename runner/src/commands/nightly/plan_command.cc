@@ -110,7 +110,8 @@ static int run_plan(const PlanOptions& options) {
   reject_unknown_patterns(options.patterns);
   NightlyPlan plan{new_run_id(), options.run.seed, options.shards, {}};
   for (const std::string& text :
-       options.legs.empty() ? std::vector<std::string>{options.run.flavour + ":all"} : options.legs)
+       options.legs.empty() ? std::vector<std::string>{kernel_of_variable(options.run.flavour) + ":all"}
+                            : options.legs)
     if (PlannedConfiguration leg = parse_leg(text);
         std::none_of(plan.configurations.begin(), plan.configurations.end(),
                      [&](const PlannedConfiguration& one) { return one.name == leg.name; }))

@@ -16,8 +16,8 @@
 #include "commands/repro/repro_bundle.h"
 #include "commands/repro/repro_each.h"
 #include "commands/repro/repro_strategy.h"
-#include "kernel/custom_kernels.h"
 #include "kernel/kernel_builder.h"
+#include "kernel/kernel_request.h"
 #include "reproducer/reproducer_file.h"
 #include "run/admission.h"
 #include "run/kernel_choice.h"
@@ -37,7 +37,7 @@ struct ReproOptions {
   bool json = false;
   bool both = false;  ///< also run the kernel without the bug
   /// --kernel: the flavour to run on; if empty, the first one that bug.toml names
-  std::string bug_kernel = has_kernel_config_variable() ? "custom" : "";
+  std::string bug_kernel = kernel_request().config.empty() ? "" : "custom";
   int bug_runs = 0;  ///< --repeat: the number of runs on each kernel; 0 means until the bug reproduces
   int jobs = 1;
   int bundles_per_bug = 1;  ///< one is enough, because the kernels of a bug can be rebuilt in seconds
@@ -186,7 +186,7 @@ static int run_repro(const ReproOptions& options, const StopFd& stop) {
          "repro: --both needs a bug.toml that names the fix: create one with `{} new-bug ID --from-c FILE`",
          invoked_program_name());
   if (options.patterns.empty() && !options.all) return list_bugs(options.run.repository);
-  reject_unused_kernel_config({options.bug_kernel});
+  kernel_request().reject_unused_config({options.bug_kernel});
   const std::vector<Bug> wanted = load_selected_bugs(options);
   if (wanted.empty())
     fail(ErrorKind::input, "--kernel {}: no bug in cases/bugs reproduces on this kernel", options.bug_kernel);
@@ -198,6 +198,7 @@ static int run_repro(const ReproOptions& options, const StopFd& stop) {
 
 int repro_command(Args& args) {
   ReproOptions options;
+  apply_kernel_variable(args, {"--json"});
   args.add(
       "ID|FILE", options.patterns,
       "Directories in cases/bugs/ (none: list them), reproducers (NAME.c, NAME.syz), or the bundle.tar.zst of a failed case, or an extracted bundle");
@@ -245,6 +246,8 @@ Exit: 0 reproduced (with --both, the good kernel also passed often enough), 1 no
   }
   load_cases();
   normalize_run_options(options.run, args.command_line());
+  if (!options.bug_kernel.empty() && !options.both && !options.all)
+    options.run.warnings = warn_of_unused_variables({options.bug_kernel});
   return run_supervised([&](const StopFd& stop) { return run_repro(options, stop); });
 }
 

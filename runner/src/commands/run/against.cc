@@ -9,7 +9,7 @@
 #include "cli/selection.h"
 #include "commands/run/against_strategy.h"
 #include "commands/run/run.h"
-#include "kernel/custom_kernels.h"
+#include "kernel/kernel_request.h"
 #include "run/kernel_choice.h"
 #include "run/run_trials.h"
 
@@ -46,7 +46,7 @@ int run_against(const RunArguments& given, const StopFd& stop) {
     fail(ErrorKind::input, "--expected has no effect together with --against: omit it");
   reject_unknown_patterns(options.patterns);
   AcceptedCosts accepted_costs(options.run.repository);
-  reject_unused_kernel_config({options.run.flavour, options.against});
+  kernel_request().reject_unused_config({options.run.flavour, options.against});
   for (std::string* kernel : {&options.run.flavour, &options.against})
     *kernel = common_kernel_for_cases(options.run, cases_selected_by(options), *kernel, stop);
   check_host_for_run(options.run);

@@ -136,6 +136,17 @@ void warn_of_scripts_with_own_kernel(const RunArguments& options) {
           one->spec.file, one->spec.flavour);
 }
 
+/// Returns the kernels of the options, or those of the cases if each case names its own.
+std::vector<std::string> kernels_under_test(const RunArguments& options) {
+  const std::string& kernel = options.run.flavour;
+  if (!options.against.empty()) return {kernel, options.against};
+  std::vector<std::string> out;
+  for (const RegisteredCase* one : cases_selected_by(options))
+    out.push_back(effective_flavour(one->spec, kernel));
+  if (out.empty() || std::ranges::count(out, kernel) > 0) return {kernel};
+  return out;
+}
+
 }  // namespace
 
 /// Selects the cases and derives the options that the user did not give.
@@ -263,6 +274,7 @@ int run_command(Args& args) {
   if (!options.xfstests_baseline.empty()) xfstests.keep_known_hangs();
   xfstests.register_cases(options, options.run, options.settings);
   select_cases_and_apply_defaults(options, args);
+  options.run.warnings = warn_of_unused_variables(kernels_under_test(options));
   return run_supervised([&](const StopFd& stop) {
     return json ? run_cases_printing_json(options, stop) : run_cases(options, stop);
   });

@@ -159,6 +159,7 @@ or a known bug has failed all three recordings of a scenario.
     run.topology = settings.topology;
   }
   normalize_run_options(run, args.command_line());
+  run.warnings = warn_of_unused_variables({run.flavour});
   if (!resume.was_given()) {
     if (settings.scenarios.empty()) settings.scenarios = {"*"};
     for (std::string& scenario : settings.scenarios) scenario = resolved_scenario(scenario);

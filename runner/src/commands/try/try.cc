@@ -23,8 +23,8 @@
 #include "commands/try/try_patch.h"
 #include "commands/try/watched_folder.h"
 #include "kernel/builds.h"
-#include "kernel/custom_kernels.h"
 #include "kernel/kernel_ref.h"
+#include "kernel/kernel_request.h"
 #include "run/kernel_choice.h"
 #include "run/run_trials.h"
 
@@ -34,7 +34,7 @@ namespace {
 
 struct TryArguments : RunArguments {
   std::vector<std::string> inputs;
-  std::string base = has_kernel_config_variable() ? "custom@none" : kDefaultBase;
+  std::string base = kernel_request().config.empty() ? kDefaultBase : "custom@none";
   std::string watch;
   std::optional<Duration> fuzz_time;
   bool whole = false, json = false;
@@ -202,7 +202,7 @@ int watch_and_test_patch_mails(const fs::path& dir, const TrySetup& setup, bool 
 }
 
 int run_try(const TryArguments& arguments, const StopFd& stop) {
-  reject_unused_kernel_config({arguments.base});
+  kernel_request().reject_unused_config({arguments.base});
   std::optional<ExternalSuite> suite;
   if (!arguments.suite.empty()) suite.emplace(arguments, stop);
   const RunArguments& options = suite ? suite->options() : arguments;
@@ -246,6 +246,7 @@ int try_command(Args& args) {
   TryArguments options;
   options.jobs = 0;
   options.selection = "standard";
+  apply_kernel_variable(args, {"--base"});
   args.add("PATCH", options.inputs,
            "A mail, mbox or diff, an output directory of git format-patch, or - for standard input");
   args.add(
