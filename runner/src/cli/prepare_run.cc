@@ -110,8 +110,8 @@ std::string kernel_mismatch_warning(const KernelBuild& main, const KernelBuild& 
   if (!differs("source") && !(same_patches_expected && differs("patches"))) return "";
   return fmt::format(
       "the case ran on the kernel {}, which was built from {} than {}: to update it, run `{}` with the same variables",
-      other.flavour, differs("source") ? "another source" : "other patches", main.flavour,
-      kernel_build_command(other.flavour));
+      kernel_name_for_users(other.flavour), differs("source") ? "another source" : "other patches",
+      kernel_name_for_users(main.flavour), kernel_build_command(other.flavour));
 }
 
 std::multimap<std::string, std::string> kernel_warnings_by_case(

@@ -44,7 +44,7 @@ KernelBuild built(const char* name, const char* version, const std::vector<std::
 TEST(KernelMismatch, WarnsOfAKernelFromBeforeAnEdit) {
   const KernelBuild stock = built("stock", "6.12", {"new"});
   EXPECT_TRUE(contains(kernel_mismatch_warning(stock, built("debug", "6.12", {"old"})),
-                       "the kernel debug, which was built from other patches than stock"));
+                       "the kernel debug, which was built from other patches than patched"));
   EXPECT_TRUE(contains(kernel_mismatch_warning(stock, built("stock@none", "7.3", {})), "another source"));
   EXPECT_NE(kernel_mismatch_warning(built("stock", "7.3", {}), built("debug", "6.12", {"old"})), "");
 }

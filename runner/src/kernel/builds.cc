@@ -129,10 +129,10 @@ std::string missing_part_reason(const KernelBuild& build, const std::string& par
     // Older builds do not record found_parts, and neither do builds of a series without part headings.
     if (!info.contains("found_parts")) return {};
     return fmt::format("needs part {} of the series, which {}kernel {} does not have", part,
-                       info.contains("binary") ? "" : "the source of ", build.flavour);
+                       info.contains("binary") ? "" : "the source of ", kernel_name_for_users(build.flavour));
   }
-  return fmt::format("needs part {} of the series; kernel {} was built without {}", part, build.flavour,
-                     is_unpatched ? "a patch" : "it");
+  return fmt::format("needs part {} of the series; kernel {} was built without {}", part,
+                     kernel_name_for_users(build.flavour), is_unpatched ? "a patch" : "it");
 }
 
 KernelBuild load_kernel(const fs::path& repository, const std::string& flavour) {

@@ -8,6 +8,7 @@
 #include <optional>
 
 #include "base/error.h"
+#include "base/installed.h"
 #include "base/sha256.h"
 #include "base/strings.h"
 #include "kernel/build_request.h"
@@ -33,7 +34,7 @@ void reject_unlisted_options(const KernelBuild& kernel, const KernelOptions& opt
       fail(
           ErrorKind::input,
           "{}=n: the configuration of the kernel {} does not list this option: it is misspelt, or off together with an option that it depends on",
-          name, kernel.flavour);
+          name, kernel_name_for_users(kernel.flavour));
 }
 
 /// Writes build/flavours/custom-HASH and returns the name of that flavour.
@@ -62,7 +63,8 @@ std::string unmet_option_reason(const KernelBuild& kernel, const KernelOptions& 
   const std::string config = "\n" + read_file_or_empty(kernel.dir / "config");
   for (const auto& [name, wanted] : options)
     if (const std::string value = kernel_option_value(config, name); value != wanted)
-      return fmt::format("needs {}={}, but the kernel {} has {}", name, wanted, kernel.flavour, value);
+      return fmt::format("needs {}={}, but the kernel {} has {}", name, wanted,
+                         kernel_name_for_users(kernel.flavour), value);
   return "";
 }
 
@@ -72,7 +74,7 @@ std::string too_many_cpus_reason(const KernelBuild& kernel, int cpus) {
   const std::optional<int> max = parse_number<int>(kernel_option_value(config, "CONFIG_NR_CPUS"));
   if (!max || cpus <= *max) return "";
   return fmt::format("needs {0} CPUs, but the kernel {1} supports {2}: also request CONFIG_NR_CPUS={0}", cpus,
-                     kernel.flavour, *max);
+                     kernel_name_for_users(kernel.flavour), *max);
 }
 
 std::set<unsigned> possible_hz_of(const KernelBuild& kernel) {

@@ -64,7 +64,7 @@ TEST_F(CustomKernels, MisspeltOptionDoesNotCountAsOff) {
   EXPECT_THAT(input_error_of([&] {
                 with_options("stock", {{"CONFIG_OF", "n"}});
               }),
-              HasSubstr("CONFIG_OF=n: the configuration of the kernel stock does not list"));
+              HasSubstr("CONFIG_OF=n: the configuration of the kernel patched does not list"));
 }
 
 TEST_F(CustomKernels, OptionsOfACustomKernelAreReadFromItsBuild) {
@@ -93,7 +93,7 @@ TEST_F(CustomKernels, HzComesFromTheConfiguration) {
 TEST_F(CustomKernels, ReasonsNameTheOption) {
   const KernelBuild kernel = load_kernel(root_, "stock");
   EXPECT_EQ(unmet_option_reason(kernel, {{"CONFIG_OFF", "y"}}),
-            "needs CONFIG_OFF=y, but the kernel stock has n");
+            "needs CONFIG_OFF=y, but the kernel patched has n");
   EXPECT_EQ(too_many_cpus_reason(kernel, 4), "");
   EXPECT_THAT(too_many_cpus_reason(kernel, 5), HasSubstr("CONFIG_NR_CPUS=5"));
 }

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/installed.h"
 #include "judge/finding_id.h"
 #include "kernel/kernel_ref.h"
 #include "report/legs.h"
@@ -34,7 +35,7 @@ CaseLabels::CaseLabels(const RunResult& run, const std::optional<PatchTestSummar
     if (!c.flavour.empty())
       labels_by_kernel_[c.flavour] =
           patch_test ? patch_test_label(c.flavour, run.kernel.flavour, patch_test->patch_count)
-                     : "on " + c.flavour;
+                     : "on " + kernel_name_for_users(c.flavour);
 }
 
 std::string CaseLabels::kernel(const CaseResult& result) const {

@@ -73,7 +73,7 @@ TEST(ConsoleSummary, ComparisonStartsWithItsSummaryAndNamesTheKernels) {
                     {"answer", {"A.B fails on stock@none", "A.C too"}}};
   const std::string text = console_summary(run, "r");
   EXPECT_THAT(text, testing::StartsWith("\nanswer    A.B fails on stock@none\n          A.C too\n"));
-  EXPECT_THAT(text, HasSubstr("failed    " + run.cases[0].full_name() + " on stock@none\n"));
+  EXPECT_THAT(text, HasSubstr("failed    " + run.cases[0].full_name() + " on patched@none\n"));
 }
 
 TEST(ConsoleSummary, ShowsTheMessageOfAnAssertion) {

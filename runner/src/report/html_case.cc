@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <fstream>
 
+#include "base/installed.h"
 #include "base/strings.h"
 #include "judge/finding_id.h"
 #include "judge/headline.h"
@@ -102,14 +103,14 @@ std::string case_summary_html(const CaseResult& c, const std::vector<Event>& eve
   }
   if (c.verdict == Verdict::skip) return out + "</dl>\n";
   if (!c.kernels.empty()) {
-    out += "<dt>Kernels</dt><dd>" + escape_html(c.flavour);
+    out += "<dt>Kernels</dt><dd>" + escape_html(kernel_name_for_users(c.flavour));
     for (const auto& [node, kernel] : c.kernels)
-      out += fmt::format(", node{}: {}", node, escape_html(kernel));
+      out += fmt::format(", node{}: {}", node, escape_html(kernel_name_for_users(kernel)));
     out += "</dd>";
   }
   if (c.cluster)
     out += fmt::format("<dt>Cluster</dt><dd>{}, kernel {}</dd>", escape_html(c.cluster->text()),
-                       escape_html(c.flavour));
+                       escape_html(kernel_name_for_users(c.flavour)));
   if (!c.kernel_description.empty())
     out += "<dt>Kernel</dt><dd>" + escape_html(c.kernel_description) + "</dd>";
   if (c.cluster && c.cluster->nodes > 0 && c.cluster->other_stack.empty() && !c.cluster->stack_name.empty())

@@ -220,7 +220,7 @@ TEST(Html, ReportOfTryFollowsItsVerdictAndNamesPartsOfASeries) {
 
 TEST(Html, NamesTheKernelOnlyIfACaseRanOnSeveral) {
   const RunResult run = run_of_try({"lab"});
-  EXPECT_THAT(index_html(run, split_events_by_case(run, {})), HasSubstr("\"remark\">on stock@none<"));
+  EXPECT_THAT(index_html(run, split_events_by_case(run, {})), HasSubstr("\"remark\">on patched@none<"));
   EXPECT_THAT(example_page(), Not(HasSubstr("\"remark\">on ")));
 }
 

@@ -8,6 +8,7 @@
 #include <tuple>
 
 #include "base/count_text.h"
+#include "base/installed.h"
 #include "stats/phase_comparison.h"
 
 namespace o2lab {
@@ -35,7 +36,7 @@ std::vector<IncidentGroup> group_incidents(const RunResult& run) {
           incident.phase(FailoverPhase::fence).begin)
         setup += ", fenced by a peer";
       if (!result.flavour.empty() && result.flavour != run.kernel.flavour)
-        setup += ", kernel " + result.flavour;
+        setup += ", kernel " + kernel_name_for_users(result.flavour);
       if (incident.phase(FailoverPhase::journal_replay).end) ++replays[setup];
       members[{setup, incident.cause_title()}].push_back({&result, &incident});
     }

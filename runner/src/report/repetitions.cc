@@ -5,6 +5,7 @@
 
 #include <set>
 
+#include "base/installed.h"
 #include "report/legs.h"
 #include "report/text.h"
 #include "stats/failure_rate.h"
@@ -20,9 +21,10 @@ std::vector<std::string> repeated_case_summary_lines(const RunResult& run) {
     std::set<std::string> kernels;
     for (const CaseFailureRate& one : rates) kernels.insert(one.kernel);
     for (const CaseFailureRate& one : rates)
-      out.push_back(fmt::format(
-          "{}{}{}: {}", one.case_name, leg.name.empty() ? "" : fmt::format(" ({})", leg.name),
-          kernels.size() > 1 ? " on " + one.kernel : "", text_of(one.rate, stopping_rule_of(run))));
+      out.push_back(fmt::format("{}{}{}: {}", one.case_name,
+                                leg.name.empty() ? "" : fmt::format(" ({})", leg.name),
+                                kernels.size() > 1 ? " on " + kernel_name_for_users(one.kernel) : "",
+                                text_of(one.rate, stopping_rule_of(run))));
   }
   return out;
 }
@@ -43,7 +45,8 @@ std::vector<std::string> kernel_comparison_summary_lines(const RunResult& run) {
 }
 
 std::string display_name_with_kernel(const CaseResult& result, const RunResult& run) {
-  return display_name(result) + (run.statistics.contains("comparisons") ? " on " + result.flavour : "");
+  return display_name(result) +
+         (run.statistics.contains("comparisons") ? " on " + kernel_name_for_users(result.flavour) : "");
 }
 
 }  // namespace o2lab

@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 
+#include "base/installed.h"
 #include "base/valid_text.h"
 #include "report/legs.h"
 #include "suite/test_result.h"
@@ -62,14 +63,15 @@ std::string kernel_of_case(const CaseResult& result, const RunResult& run,
   const KernelInfo& kernel = part == parts.end() ? run.kernel : part->kernel;
   const std::string& name = result.flavour.empty() ? kernel.flavour : result.flavour;
   std::string text = kernel_label(name, name == kernel.flavour ? description_of(kernel) : "");
-  for (const auto& [node, other] : result.kernels) text += fmt::format(", node{} on {}", node, other);
+  for (const auto& [node, other] : result.kernels)
+    text += fmt::format(", node{} on {}", node, kernel_name_for_users(other));
   return text;
 }
 
 }  // namespace
 
 std::string kernel_label(const std::string& name, const std::string& description) {
-  return description.empty() ? name : fmt::format("{} ({})", name, description);
+  return kernel_name_for_users(name) + (description.empty() ? "" : " (" + description + ")");
 }
 
 RunSetupDescription describe_run_setup(const RunResult& run) {

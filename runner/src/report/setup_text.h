@@ -10,7 +10,8 @@
 
 namespace o2lab {
 
-/// Returns a label such as "stock (Debian 6.12.122, unpatched)", or only the name if there is no description.
+/// Returns a label such as "debian (Debian 6.12.122, unpatched)", or only the name if there is no
+/// description.
 std::string kernel_label(const std::string& name, const std::string& description);
 
 struct RunSetupDescription {

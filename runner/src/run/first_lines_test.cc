@@ -44,14 +44,14 @@ RunResult run_of(std::vector<CaseResult> cases) {
 
 TEST(FirstLines, NameKernelFileSystemStackAndTimeouts) {
   EXPECT_EQ(format_run_header("r", run_of({case_on("a", "stock", kPatched)})),
-            "o2lab: r, kernel stock (" + kPatched + "), " + kO2cb + ", tcg\n");
+            "o2lab: r, kernel patched (" + kPatched + "), " + kO2cb + ", tcg\n");
 }
 
 TEST(FirstLines, KernelOfAScriptReplacesTheKernelOfTheRun) {
   const RunResult run = run_of({case_on("a", "debian", kUnpatched)});
   for (const std::string& text : {format_run_header("r", run), console_summary(run, "r")}) {
     EXPECT_THAT(text, HasSubstr("debian (" + kUnpatched + ")"));
-    EXPECT_THAT(text, Not(HasSubstr("stock")));
+    EXPECT_THAT(text, Not(HasSubstr("kernel patched")));
   }
 }
 
@@ -59,18 +59,18 @@ TEST(FirstLines, NameTheCasesThatDiffer) {
   RunResult run = run_of({case_on("odd", "debian", kUnpatched), case_on("a", "stock", kPatched),
                           case_on("b", "stock", kPatched), case_on("c", "stock", kPatched)});
   run.cases[1].cluster->other_stack = "gfs2 on dlm, token 3 s, tcp";
-  EXPECT_EQ(format_run_header("r", run), "o2lab: r, kernel stock (" + kPatched + "), " + kO2cb + ", tcg\n" +
+  EXPECT_EQ(format_run_header("r", run), "o2lab: r, kernel patched (" + kPatched + "), " + kO2cb + ", tcg\n" +
                                              "o2lab: for A.odd: kernel debian (" + kUnpatched + ")\n" +
                                              "o2lab: for A.a: gfs2 on dlm, token 3 s, tcp\n");
   EXPECT_THAT(console_summary(run, "r"),
-              HasSubstr("kernel    stock (" + kPatched + "), for 3 cases\n          debian (" + kUnpatched +
+              HasSubstr("kernel    patched (" + kPatched + "), for 3 cases\n          debian (" + kUnpatched +
                         "), for A.odd\ncluster   " + kO2cb + ", for 3 cases\n"));
 }
 
 TEST(FirstLines, NameBothKernelsOfAComparison) {
   EXPECT_EQ(
       format_run_header("r", run_of({case_on("a", "stock", kPatched), case_on("a", "debian", kUnpatched)})),
-      "o2lab: r, kernels stock (" + kPatched + ") and debian (" + kUnpatched + "), " + kO2cb + ", tcg\n");
+      "o2lab: r, kernels patched (" + kPatched + ") and debian (" + kUnpatched + "), " + kO2cb + ", tcg\n");
 }
 
 TEST(FirstLines, EveryReportOfAStoredRunHasTheSameFacts) {
@@ -88,7 +88,7 @@ TEST(FirstLines, RunOfAnEarlierReleaseShowsItsNumberOfPatches) {
   run.kernel.description.clear();
   run.cases[0].cluster->stack_name.clear();
   EXPECT_THAT(console_summary(run, "r"),
-              HasSubstr("kernel    stock (6.12.122+deb12-amd64 + 2 patches)\ncluster   " + kO2cb + "\n"));
+              HasSubstr("kernel    patched (6.12.122+deb12-amd64 + 2 patches)\ncluster   " + kO2cb + "\n"));
 }
 
 }  // namespace first_lines_test

@@ -8,6 +8,8 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
+#include "base/installed.h"
+
 namespace o2lab {
 
 namespace {
@@ -86,8 +88,9 @@ bool KernelComparison::rates_are_equal_within_tolerance() const {
 std::string KernelComparison::text() const {
   std::string out =
       fmt::format("{} of {} failed on {}, {} of {} on {}; {:.4g} % sure that the rates differ",
-                  failure_rates_[0].failed, failure_rates_[0].ran, options_.a, failure_rates_[1].failed,
-                  failure_rates_[1].ran, options_.b, confidence_percent(confidence_that_rates_differ()));
+                  failure_rates_[0].failed, failure_rates_[0].ran, kernel_name_for_users(options_.a),
+                  failure_rates_[1].failed, failure_rates_[1].ran, kernel_name_for_users(options_.b),
+                  confidence_percent(confidence_that_rates_differ()));
   if (rates_are_equal_within_tolerance())
     out += fmt::format("; {} % sure that they differ by at most {} points", percent(options_.confidence),
                        percent(options_.within));
@@ -111,11 +114,12 @@ int64_t KernelComparison::trial_pairs_needed_for_significance() const {
 
 std::string KernelComparison::summary() const {
   const auto on = [&](size_t kernel) {
-    return fmt::format("on {} ({} of {})", kernel == 0 ? options_.a : options_.b,
+    return fmt::format("on {} ({} of {})", kernel_name_for_users(kernel == 0 ? options_.a : options_.b),
                        failure_rates_[kernel].failed, failure_rates_[kernel].ran);
   };
   if (!has_verdicts_on_both_kernels())
-    return fmt::format("has no verdict on {}", failure_rates_[0].ran == 0 ? options_.a : options_.b);
+    return fmt::format("has no verdict on {}",
+                       kernel_name_for_users(failure_rates_[0].ran == 0 ? options_.a : options_.b));
   if (all_passed()) return fmt::format("fails neither {} nor {}", on(0), on(1));
   const size_t worse = failure_rates_[1].fraction() > failure_rates_[0].fraction() ? 1 : 0;
   const std::string out = fmt::format(

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/installed.h"
 #include "base/valid_text.h"
 #include "console/kernel_report.h"
 #include "judge/audits.h"
@@ -46,7 +47,7 @@ CaseKey key_of(const StoredCase& one) {
 }
 
 std::string label_of(const CaseKey& key) {
-  std::string out = key.name.empty() ? key.flavour : key.name + " on " + key.flavour;
+  std::string out = (key.name.empty() ? "" : key.name + " on ") + kernel_name_for_users(key.flavour);
   if (!key.topology.empty() && key.topology != kTopologyPerCase) out += ", " + key.topology;
   return out;
 }

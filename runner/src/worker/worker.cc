@@ -292,7 +292,8 @@ void Worker::save_and_shrink_schedule(const RegisteredCase& test_case, const Tri
                script_of_sequence(smallest, test_case.spec, topology,
                                   is_built_in ? topology.name : fs::absolute(topology.file).native()));
     result.artefacts.push_back({"shortest script", fs::relative(script, lab_.run_dir()).native()});
-    command = fmt::format("{} run {} --kernel {}", invoked_program_name(), script.native(), result.flavour);
+    command = fmt::format("{} run {} --kernel {}", invoked_program_name(), script.native(),
+                          kernel_name_for_users(result.flavour));
   }
   result.messages.push_back({shrink_result_message(schedule, smallest, repeatable, tries, command)});
 }

@@ -92,7 +92,7 @@ stop_in_mkdir() {
 }
 
 test_status() {
-  check 'status: shows the kernel' status_has "^  kernel $kernel"
+  check 'status: shows the kernel' status_has "^  kernel ${kernel/#stock/patched}"
   check 'status: shows the mounts' status_has '^ +mounted: /dev/sda on /mnt \(ocfs2, read-write\)'
   check 'status: no fault' status_has '^  no active faults'
   lab fault delay node2 --by 1ms >/dev/null

@@ -8,6 +8,7 @@
 #include <cmath>
 
 #include "base/count_text.h"
+#include "base/installed.h"
 #include "commands/nightly/nightly_report_text.h"
 #include "report/html_style.h"
 #include "report/text.h"
@@ -239,10 +240,10 @@ std::string runs_html(const NightlyReport& nightly, const RunFileLinks& links) {
         R"(<td class="num" data-title="Skipped">{}</td><td class="num" data-title="Took">{}</td></tr>)"
         "\n",
         escape_html(format_date_and_time(run.started)), links.link(run.id, "index.html", run.id),
-        escape_html(run.host), escape_html(run.qemu_accelerator), escape_html(run.flavour),
-        escape_html(run.kernel_version), escape_html(run.kernel_hash.substr(0, 12)),
-        escape_html(run.topology), run.passed, run.failed, run.skipped,
-        human(Duration(run.ended_ns - run.started_ns)));
+        escape_html(run.host), escape_html(run.qemu_accelerator),
+        escape_html(kernel_name_for_users(run.flavour)), escape_html(run.kernel_version),
+        escape_html(run.kernel_hash.substr(0, 12)), escape_html(run.topology), run.passed, run.failed,
+        run.skipped, human(Duration(run.ended_ns - run.started_ns)));
   return out + kTableEnd;
 }
 

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "base/installed.h"
 #include "base/strings.h"
 #include "base/valid_text.h"
 #include "report/text.h"
@@ -166,8 +167,8 @@ std::string nightly_report_paragraph(const NightlyReport& nightly) {
     passed += run.passed;
     failed += run.failed;
     skipped += run.skipped;
-    if (std::find(flavours.begin(), flavours.end(), run.flavour) == flavours.end())
-      flavours.push_back(run.flavour);
+    if (std::find(flavours.begin(), flavours.end(), kernel_name_for_users(run.flavour)) == flavours.end())
+      flavours.push_back(kernel_name_for_users(run.flavour));
   }
   out += fmt::format(". {} passed, {} failed, {} skipped in {} on {}", passed, failed, skipped,
                      count_with_noun(nightly.runs.size(), "run", "runs"), fmt::join(flavours, ", "));

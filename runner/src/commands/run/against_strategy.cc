@@ -9,6 +9,7 @@
 #include <set>
 
 #include "base/count_text.h"
+#include "base/installed.h"
 #include "base/valid_text.h"
 #include "cli/last_durations.h"
 #include "run/admission.h"
@@ -146,7 +147,7 @@ void AgainstStrategy::on_result(const Trial& trial, CaseResult& result) {
         .first->second.add(kernel_index_for_trial(options_.run.seed, trial.repetition, half),
                            trial.repetition, one);
   fmt::print("[{:>5}] {:<5} {:>8}  {} on {}{}\n", trial.repetition + 1, name_of(result.verdict),
-             human(result.waited()), result.full_name(), result.flavour,
+             human(result.waited()), result.full_name(), kernel_name_for_users(result.flavour),
              result.verdict == Verdict::pass ? "" : ": " + result.reason());
 }
 
@@ -162,8 +163,8 @@ bool AgainstStrategy::compare_tests(RunResult& result, const fs::path& run_dir) 
   const auto report = [&](const std::vector<ComparedVerdict>& tests, const char* label) {
     for (const ComparedVerdict& one : tests)
       result.answers.push_back(fmt::format("{}: {} on {}: {} of {} failed, {} of {} on {}", one.case_name,
-                                           label, kernels_[0], one.b_failed, one.b_ran, one.a_failed,
-                                           one.a_ran, kernels_[1]));
+                                           label, kernel_name_for_users(kernels_[0]), one.b_failed, one.b_ran,
+                                           one.a_failed, one.a_ran, kernel_name_for_users(kernels_[1])));
   };
   report(all.new_failures, "new failure");
   report(all.fixed, "no failure");
@@ -204,8 +205,8 @@ std::vector<std::string> AgainstStrategy::summary_lines(std::vector<std::string>
                   (rates_only ? comparison_of(one).summary() : "fails differently on the two kernels"));
   }
   if (out.empty())
-    out.push_back(
-        fmt::format("None of {} cases fails on {} or on {}", cases_.size(), kernels_[0], kernels_[1]));
+    out.push_back(fmt::format("None of {} cases fails on {} or on {}", cases_.size(),
+                              kernel_name_for_users(kernels_[0]), kernel_name_for_users(kernels_[1])));
   constexpr size_t kMaxFindings = 20;
   const std::vector<std::string> findings = finding_difference_lines(findings_, kernels_);
   for (size_t i = 0; i < std::min(findings.size(), kMaxFindings); ++i) out.push_back(findings[i]);
@@ -242,7 +243,7 @@ Strategy::Conclusion AgainstStrategy::conclude(WorkerPool& pool) {
   std::vector<std::string> answer =
       summary_lines({result.answers.begin() + std::ssize(cases_), result.answers.end()});
   if (const std::vector<CostComparison> costs = compare_case_costs(result); !costs.empty()) {
-    const std::vector<std::string> lines = cost_lines(costs, kernels_[0]);
+    const std::vector<std::string> lines = cost_lines(costs, kernel_name_for_users(kernels_[0]));
     // The first line is the headline of the HTML report.
     const bool costs_come_first =
         !differ && std::ranges::any_of(costs, &CostComparison::is_unaccepted_growth);
@@ -250,7 +251,7 @@ Strategy::Conclusion AgainstStrategy::conclude(WorkerPool& pool) {
     result.statistics["costs"] = costs;
   }
   if (const std::vector<ComparedPhase> phases = compare_phases(result, kernels_[0]); !phases.empty()) {
-    const std::vector<std::string> lines = phase_lines(phases, kernels_[0]);
+    const std::vector<std::string> lines = phase_lines(phases, kernel_name_for_users(kernels_[0]));
     const bool phases_come_first = !differ && std::ranges::any_of(phases, &ComparedPhase::is_slower);
     answer.insert(phases_come_first ? answer.begin() : answer.end(), lines.begin(), lines.end());
     result.statistics["phases"] = phases;

@@ -66,7 +66,7 @@ TEST_F(AgainstStrategyTest, GrownCostIsTheHeadlineAndKeepsTheExitCode) {
   EXPECT_EQ(compare_kernels(writes_more_on_stock), 0);
   const nlohmann::json results = nlohmann::json::parse(results_json(pool_->result()));
   EXPECT_EQ(results.at("statistics").at("answer").at(0),
-            "Fake.Mount costs more on stock: 6.00 disk writes per operation instead of 1.00");
+            "Fake.Mount costs more on patched: 6.00 disk writes per operation instead of 1.00");
   EXPECT_EQ(results.at("costs").at(0).at("grown"), true);
 }
 
@@ -78,7 +78,7 @@ TEST_F(AgainstStrategyTest, UnchangedCostsSayWhatWasCompared) {
     return result;
   });
   const std::string answer = pool_->result().statistics.at("answer").dump();
-  EXPECT_THAT(answer, testing::HasSubstr("No count per operation has grown on stock in 1 case that"));
+  EXPECT_THAT(answer, testing::HasSubstr("No count per operation has grown on patched in 1 case that"));
   EXPECT_THAT(answer, testing::HasSubstr("--repeat 5"));
 }
 

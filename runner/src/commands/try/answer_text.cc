@@ -6,6 +6,7 @@
 #include <cmath>
 
 #include "base/count_text.h"
+#include "base/installed.h"
 #include "base/strings.h"
 #include "commands/try/fuzz_text.h"
 #include "commands/try/patch_answer.h"
@@ -388,10 +389,10 @@ class PatchSummaryWriter {
   }
 
   void write_base_info() {
-    std::string text =
-        "Base: " + (answer_.base_description.empty()
-                        ? answer_.base_kernel_name
-                        : fmt::format("{} ({})", answer_.base_description, answer_.base_kernel_name));
+    std::string text = "Base: " + (answer_.base_description.empty()
+                                       ? kernel_name_for_users(answer_.base_kernel_name)
+                                       : fmt::format("{} ({})", answer_.base_description,
+                                                     kernel_name_for_users(answer_.base_kernel_name)));
     if (!found_.compared_cases.empty())
       text += fmt::format("; {} on {}{}", format_count_with_noun(found_.compared_cases.size(), "case"),
                           found_.min_nodes == found_.max_nodes ? "" : fmt::format("{} to ", found_.min_nodes),

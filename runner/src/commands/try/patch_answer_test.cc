@@ -83,8 +83,8 @@ reproduce on 1 node:
 Series of 2: ocfs2: free the rest
 This is v3; v1, v2 left out. It applies at an offset of 2 lines. It was
 written for another version of localalloc.c (5df34561c551).
-Base: Debian 6.12.122, unpatched (stock@none); 2 cases on 1 to 3 nodes;
-40 more not run.
+Base: Debian 6.12.122, unpatched (patched@none); 2 cases on 1 to 3
+nodes; 40 more not run.
 To repeat: o2lab try rest.mbx
 )");
 }
@@ -101,7 +101,8 @@ compiles, and that 2 cases end the same without it.
 
 Patch: ocfs2: free the rest
 It applies exactly.
-Base: Debian 6.12.122, unpatched (stock@none); 2 cases on 1 to 3 nodes.
+Base: Debian 6.12.122, unpatched (patched@none); 2 cases on 1 to 3
+nodes.
 To repeat: o2lab try rest.mbx
 )");
 }
@@ -124,7 +125,8 @@ New compiler warnings:
 
 Patch: ocfs2: free the rest
 It applies exactly.
-Base: Debian 6.12.122, unpatched (stock@none); 2 cases on 1 to 3 nodes.
+Base: Debian 6.12.122, unpatched (patched@none); 2 cases on 1 to 3
+nodes.
 To repeat: o2lab try rest.mbx
 )");
   EXPECT_TRUE(patch_result_json(answer).at("lines").at(3).at("ran").is_null());
@@ -140,7 +142,8 @@ macros, types, init code and vmlinux cannot be probed.
 
 Patch: ocfs2: free the rest
 It applies exactly.
-Base: Debian 6.12.122, unpatched (stock@none); 2 cases on 1 to 3 nodes.
+Base: Debian 6.12.122, unpatched (patched@none); 2 cases on 1 to 3
+nodes.
 To repeat: o2lab try rest.mbx
 )");
 }
@@ -168,7 +171,8 @@ Cases ran 1 of 1 changed line of code.
 
 Patch: ocfs2: free the rest
 It applies exactly.
-Base: Debian 6.12.122, unpatched (stock@none); 2 cases on 1 to 3 nodes.
+Base: Debian 6.12.122, unpatched (patched@none); 2 cases on 1 to 3
+nodes.
 Left out: 7 cases that the base cannot run, 1 file outside the build.
 --selection all adds 31 more cases for this stack.
 To repeat: o2lab try rest.mbx
@@ -222,7 +226,7 @@ It does not apply, and no part is tried without the others. Patch 1 of
 Use --kernel to name the kernel that it was written for.
 
 Series of 2: ocfs2: free the rest
-Base: stock@none.
+Base: patched@none.
 To repeat: o2lab try rest.mbx
 )");
 }

@@ -44,7 +44,8 @@ struct TryArguments : RunArguments {
 /// Returns why a case cannot give a meaningful result on this base kernel, or an empty string if it can.
 std::string skip_reason_on_base_kernel(const RunOptions& run, const CaseSpec& spec) {
   const std::string flavour = load_kernel(run.repository, run.flavour).info.value("flavour", "");
-  if (effective_flavour(spec, flavour) != flavour) return fmt::format("needs the kernel {}", spec.flavour);
+  if (effective_flavour(spec, flavour) != flavour)
+    return fmt::format("needs the kernel {}", kernel_name_for_users(spec.flavour));
   CaseSpec as_run = spec;
   as_run.flavour.clear();
   const std::string why = unsuitable_kernel_reason(run.repository, run.flavour, spec);
