@@ -6,6 +6,7 @@
 #include "caseapi/lab.h"
 #include "disk_case.h"
 #include "disk_held.h"
+#include "stack/o2cb_events.h"
 
 namespace o2lab {
 namespace node_pause_cases {
@@ -62,6 +63,7 @@ LAB_CASE(
     NodePause, JustOverTheDeadTimeIsMissedAndBackAgain, OnStack("o2cb"), Nightly(), Until(Ready::heartbeat),
     Guards(
         "a node frozen past its dead time is declared dead in time, and is live and connected again once it resumes")) {
+  require_o2cb_events(lab.nodes());
   const HeartbeatRegion region = lab.heartbeat_region();
   lab.wait_heartbeat_write(lab.node(3));
   const size_t before = lab.events().position();

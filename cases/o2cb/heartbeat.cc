@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "disk_case.h"
+#include "stack/o2cb_events.h"
 #include "stack/o2cb_script.h"
 
 namespace o2lab {
@@ -11,6 +12,7 @@ namespace heartbeat_cases {
 
 LAB_CASE(Heartbeat, EveryNodeSeesEveryOther, OnStack("o2cb"), Until(Ready::o2cb),
          Guards("when several nodes start heartbeat at once, every node sees all of them as live")) {
+  require_o2cb_events(lab.nodes());
   const auto nodes = lab.nodes();
   const size_t before = lab.events().position();
   on_each(nodes, [&](Node& node) { lab.o2cb().start_heartbeat(node); });
@@ -39,6 +41,7 @@ LAB_CASE(Heartbeat, EveryNodeSeesEveryOther, OnStack("o2cb"), Until(Ready::o2cb)
 
 LAB_CASE(Heartbeat, KilledNodeIsDeclaredDownInTime, OnStack("o2cb"),
          Guards("survivors declare a dead node down no earlier than its dead time, and soon after it")) {
+  require_o2cb_events(lab.nodes());
   const HeartbeatRegion region = lab.heartbeat_region();
   const size_t before = lab.events().position();
   const TimePoint killed = lab.kill(lab.node(3));
@@ -56,6 +59,7 @@ LAB_CASE(
     Heartbeat, RemovedPeerIsStillDeclaredDown, OnStack("o2cb"), Nodes(2), Volumes(2), Until(Ready::heartbeat),
     Guards(
         "a peer that was removed from the configuration is declared down when it dies, even if one of its two regions has stopped since")) {
+  require_o2cb_events(lab.nodes());
   Node& survivor = lab.node(1);
   const std::string peer = o2cb_script::cluster_dir(lab.topology()) + "/node/node2";
   const size_t before = lab.events().position();

@@ -8,6 +8,7 @@
 #include "disk/disk_log.h"
 #include "judge/clock_lag.h"
 #include "judge/fence_interval.h"
+#include "stack/o2cb_events.h"
 #include "stack/o2cb_script.h"
 #include "storage/volume_devices.h"
 
@@ -403,6 +404,7 @@ void Lab::fail_with_data_corruption(const std::string& text) {
 }
 
 Event Lab::wait_node_event(int observer, int node, const std::string& what, size_t position, Duration limit) {
+  require_o2cb_events({&this->node(observer)});
   return wait_event(fmt::format("node {} to see node {} {}", observer, node, what), position, limit,
                     [&](const Event& event) {
                       return event.node == observer && event.is(event_type::kMembershipChange) &&

@@ -7,7 +7,7 @@
 #include "bugs/bug.h"
 #include "caseapi/case_stacks.h"
 #include "caseapi/series_parts.h"
-#include "kernel/custom_kernels.h"
+#include "kernel/kernel_abilities.h"
 #include "kernel/kernel_ref.h"
 
 namespace o2lab {
@@ -25,9 +25,7 @@ bool tests_recorded_mainline_bug(const fs::path& repository, const CaseSpec& spe
 bool can_use_lockdep_of_run(const RunOptions& run, const CaseSpec& spec) {
   const KernelRef kernel(run.flavour);
   return spec.flavour == "debug" && (kernel.is_external() || kernel.is_custom()) &&
-         kernel_is_built(run.repository, run.flavour) &&
-         unmet_option_reason(load_kernel(run.repository, run.flavour), {{"CONFIG_PROVE_LOCKING", "y"}})
-             .empty() &&
+         abilities_of(run.repository, run.flavour).has_lockdep &&
          tests_recorded_mainline_bug(run.repository, spec);
 }
 

@@ -21,6 +21,7 @@
 #include "cli/inputs.h"
 #include "cli/mainline_cases.h"
 #include "kernel/builds.h"
+#include "kernel/kernel_abilities.h"
 #include "kernel/kernel_ref.h"
 #include "kernel/node_builds.h"
 #include "reproducer/reproducer_file.h"
@@ -198,6 +199,7 @@ std::string missing_part_skip_reason(const RunOptions& run_options, const CaseSp
   const std::string& flavour = effective_flavour(spec, run_options.flavour);
   if (!is_kernel_available(run_options, flavour)) return "";
   const KernelBuild kernel = load_kernel(run_options.repository, flavour);
+  if (std::string reason = file_system_skip_reason(kernel, spec); !reason.empty()) return reason;
   std::string reason = missing_part_reason(kernel, tested_part(kernel, spec));
   if (reason.empty()) reason = missing_part_reason(kernel, spec.from_part);
   if (reason.empty() || tests_recorded_mainline_bug(run_options.repository, spec)) return "";
@@ -276,11 +278,15 @@ void add_storage_option(Args& args, std::vector<std::string>& storages) {
       .comma_separated();
 }
 
+std::set<std::string> cases_omitted_on_kernel(const RunOptions& run) {
+  // Lockdep and KASAN need the cases with races, which add few blocks.
+  if (gtest_filter_names_cases() || abilities_of(run.repository, run.flavour).is_instrumented()) return {};
+  return cases_omitted_on_this_host(run.repository);
+}
+
 void load_and_select_cases(CaseChoice& choice, const RunOptions& run) {
   load_cases();
-  // Lockdep and KASAN need the cases with races, which add few blocks.
-  if (!gtest_filter_names_cases() && !KernelRef(run.flavour).is_instrumented())
-    choice.omitted_from_lab_test = cases_omitted_on_this_host(run.repository);
+  choice.omitted_from_lab_test = cases_omitted_on_kernel(run);
   for (std::string& pattern : choice.patterns)
     if (is_case_file(pattern)) pattern = register_script(pattern);
   choice.typed_patterns = choice.patterns;

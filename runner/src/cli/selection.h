@@ -33,6 +33,8 @@ std::set<std::string> cases_omitted_from_lab_test(const fs::path& repository);
 /// Returns these cases and, until the kernel `debug` has been built, the loaded C++ cases that need it. A
 /// first run would otherwise end with skips.
 std::set<std::string> cases_omitted_on_this_host(const fs::path& repository);
+/// Returns those cases, or none if the kernel of the run has lockdep or KASAN.
+std::set<std::string> cases_omitted_on_kernel(const RunOptions& run);
 
 /// Declares the options --stack (cluster stack) and --fs (file system).
 void add_stack_options(Args& args, std::vector<std::string>& stacks, std::vector<std::string>& file_systems);
@@ -67,7 +69,7 @@ void require_image(RunOptions run_options, const std::string& topology, const Ca
                    const StopFd& stop);
 /// Returns why the case is skipped whatever is built; empty if there is no such reason.
 std::string permanent_skip_reason(const RunOptions& run_options, const CaseSpec& spec);
-/// Returns which part of the series the case needs and its kernel lacks; empty if none.
+/// Returns which file system or part of the series the case needs and its kernel lacks; empty if none.
 std::string missing_part_skip_reason(const RunOptions& run_options, const CaseSpec& spec);
 /// Returns why `o2lab run` must skip the case on this host, for example because its kernel is not built.
 /// Returns an empty string if the case can run.

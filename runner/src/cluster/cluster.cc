@@ -10,6 +10,7 @@
 #include "cluster/suite_disk.h"
 #include "cluster/volume_disks.h"
 #include "disk/nbdkit_disk_path.h"
+#include "kernel/kernel_abilities.h"
 
 namespace o2lab {
 
@@ -182,8 +183,9 @@ Duration Cluster::boot_limit() const {
   // takes five times as long. Two KASAN nodes took more than 80 s at a load average of 25.
   bool slow = false;
   for (int node = 1; node <= plan_.nodes; ++node) {
-    const std::string flavour = kernel_of(plan_, node).info.value("flavour", "");
-    slow = slow || flavour == "kasan" || flavour == "binary" || flavour.starts_with("custom");
+    const KernelBuild& kernel = kernel_of(plan_, node);
+    // A kernel with the user's configuration has a minimum of memory, and any number of drivers.
+    slow = slow || kernel.info.contains("binary") || abilities_of(kernel).min_memory_mib > 0;
   }
   return (60s + 10s * plan_.nodes) * (slow ? 3 : 1);
 }

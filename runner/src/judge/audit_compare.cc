@@ -17,6 +17,7 @@ namespace {
 
 struct NodeMembershipView {
   NodeSet live, connected;
+  bool knows_connections = true;
   std::map<std::string, NodeSet> domains;
   std::set<std::string> mounted;  ///< the block devices that the node has mounted
 };
@@ -28,6 +29,10 @@ NodeMembershipView parse_membership_view(const std::string& text) {
     std::string keyword;
     std::string rest;
     words >> keyword;
+    if (keyword == "connections-unknown") {
+      view.knows_connections = false;
+      continue;
+    }
     if (keyword == "mounted") {
       words >> rest;
       view.mounted.insert(rest);
@@ -65,7 +70,7 @@ std::string describe_membership_mismatches(const std::map<int, NodeMembershipVie
         if (other == node) continue;
         if (view.live.count(other) == 0)
           mismatches += fmt::format("node{} does not see node{} up; ", node, other);
-        if (view.connected.count(other) == 0)
+        if (view.knows_connections && view.connected.count(other) == 0)
           mismatches += fmt::format("node{} is not connected to node{}; ", node, other);
       }
     }
@@ -188,8 +193,12 @@ NodeComparisonResult compare_membership_views(const std::map<int, std::string>& 
     views[node] = parse_membership_view(text);
     domains += views[node].domains.size();
   }
-  return {format_count_with_noun(views.size(), "node") + ", " + format_count_with_noun(domains, "domain map"),
-          describe_membership_mismatches(views)};
+  const bool is_complete = std::ranges::all_of(
+      views, [](const auto& view) { return view.second.knows_connections || view.second.domains.empty(); });
+  return {
+      format_count_with_noun(views.size(), "node") + ", " + format_count_with_noun(domains, "domain map"),
+      describe_membership_mismatches(views),
+      is_complete ? "" : "DLM's connections are not checked: that needs Linux 5.14 and CONFIG_DLM_DEBUG=y"};
 }
 
 NodeComparisonResult compare_file_listings(const std::map<int, std::string>& outputs, FileTimes times) {

@@ -11,14 +11,16 @@ namespace o2lab {
 struct NodeComparisonResult {
   /// Describes the data that was compared. It is empty if there was nothing to compare.
   std::string summary_of_compared_items;
-  std::string mismatches;  ///< the differences; empty if the nodes agree
+  std::string mismatches;             ///< the differences; empty if the nodes agree
+  std::string missing_evidence = {};  ///< see AuditResult
   bool operator==(const NodeComparisonResult&) const = default;
 };
 
 /// Compares the membership views in `outputs`, which is keyed by node number. Each output has the lines "live
 /// 1 2 3", "connected 1 2", "domain UUID 1 2 3" and, for each volume that o2cb serves, "mounted DEVICE".
 /// Every node that reports a domain is a member of it. Each member must have all members in its domain map,
-/// see their heartbeat and be connected to them. Each mounted volume needs a domain.
+/// see their heartbeat and be connected to them. Each mounted volume needs a domain. A kernel that does not
+/// show its connections has the line "connections-unknown".
 NodeComparisonResult compare_membership_views(const std::map<int, std::string>& outputs);
 
 /// Whether the mtime and ctime of regular files must be the same on all nodes. The times of other file types

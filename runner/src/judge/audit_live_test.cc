@@ -167,5 +167,16 @@ TEST(CaseRecordAudits, FindingFailsTheCaseUnlessExpected) {
   EXPECT_EQ(nlohmann::json(result).get<CaseResult>().audits, result.audits);
 }
 
+TEST(UnknownConnections, AreMissingEvidenceAndHideNoOtherMismatch) {
+  const auto compare = [](const std::string& view) {
+    return compare_membership_views(
+        {{1, view + "\ndomain A 1 2\n"}, {2, "live 1 2\nconnected 1\ndomain A 1 2\n"}});
+  };
+  EXPECT_EQ(compare("live 1 2\nconnections-unknown").mismatches, "");
+  EXPECT_NE(compare("live 1 2\nconnections-unknown").missing_evidence, "");
+  EXPECT_EQ(compare("live 1\nconnections-unknown").mismatches, "node1 does not see node2 up");
+  EXPECT_EQ(compare("live 1 2\nconnected").mismatches, "node1 is not connected to node2");
+}
+
 }  // namespace audit_live_test
 }  // namespace o2lab

@@ -161,7 +161,7 @@ using When = Audit::When;
 // clang-format off
 constexpr Audit kAudits[] = {
     {.name = "membership_views_agree", .when = When::mounted, .run = check_membership_views_agree, .order_after_failure = 4},
-    {.name = kDeathsAreNoticed, .when = When::mounted, .run = check_survivors_noticed_node_deaths, .order_after_failure = 3},
+    {.name = kDeathsAreNoticed, .when = When::mounted, .run = check_survivors_noticed_node_deaths, .order_after_failure = 3, .reads_o2cb_events = true},
     {.name = kJournalsReplayedAuditName, .when = When::mounted, .run = check_journals_replayed},
     {.name = "same_content_on_every_node", .when = When::mounted, .run = check_same_content, .order_after_failure = 2, .checks_data = true},
     {.name = "acknowledged_writes_present", .when = When::mounted, .run = check_acknowledged_writes, .order_after_failure = 1, .checks_data = true},
@@ -171,8 +171,8 @@ constexpr Audit kAudits[] = {
     {.name = "fsck_clean", .when = When::released, .run = audit_fsck, .order_after_failure = 5, .checks_data = true},
     {.name = kDeletedFilesAuditName, .when = When::released, .run = audit_deleted_files, .checks_data = true},
     {.name = kNoWriteAfterFenceAuditName, .when = When::ended, .run = check_no_write_after_fence},
-    {.name = kDownNodeStoppedHeartbeatAuditName, .when = When::ended, .run = check_down_nodes_stopped_heartbeating, .applies = has_disk_heartbeat},
-    {.name = kUpDownEventsAlternateAuditName, .when = When::ended, .run = check_node_up_down_events_alternate},
+    {.name = kDownNodeStoppedHeartbeatAuditName, .when = When::ended, .run = check_down_nodes_stopped_heartbeating, .applies = has_disk_heartbeat, .reads_o2cb_events = true},
+    {.name = kUpDownEventsAlternateAuditName, .when = When::ended, .run = check_node_up_down_events_alternate, .reads_o2cb_events = true},
     {.name = kFenceBeforeLockRecoveryAuditName, .when = When::ended, .run = check_fence_precedes_lock_recovery, .applies = has_no_o2cb},
     {.name = kFenceBeforeDown, .when = When::ended, .run = check_fence_precedes_down_event, .applies = has_o2cb_and_fence_device},
     {.name = "host_is_clean", .when = When::ended, .run = check_host_is_clean, .applies = has_no_cluster},
@@ -239,6 +239,8 @@ void run_audits(AuditContext& context, Audit::When when) {
       result.findings.emplace_back(error.what());
       result.timed_out = error.kind() == ErrorKind::timeout;
     }
+    if (audit.reads_o2cb_events && !context.missing_o2cb_events.empty())
+      result.missing_evidence = context.missing_o2cb_events;
     result.took = Clock::now() - begun;
     record_audit_result(context, audit, std::move(result), FailureClass::kernel);
   }

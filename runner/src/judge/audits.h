@@ -32,6 +32,7 @@ struct AuditContext {
   std::map<int, HeartbeatRegion> heartbeat_regions = {};
   std::optional<Deadline> late_deadline =
       {};  ///< deadline of the running audit; set only after the case has failed
+  std::string missing_o2cb_events = {};  ///< why a node cannot trace o2cb; empty if all can
 
   // The following fields are set by earlier audits and read by later audits.
   std::set<int> volumes_expected_clean =
@@ -72,6 +73,7 @@ struct Audit {
   bool checks_data = false;
   /// Returns whether the audit applies; null means always. verdict.json lists only the audits that apply.
   bool (*applies)(const AuditContext&) = nullptr;
+  bool reads_o2cb_events = false;
 };
 
 /// Returns all audits in the order in which they run.

@@ -13,6 +13,7 @@
 #include "base/strings.h"
 #include "kernel/build_request.h"
 #include "kernel/build_script.h"
+#include "kernel/kernel_abilities.h"
 #include "kernel/kernel_ref.h"
 #include "kernel/kernel_request.h"
 
@@ -20,17 +21,11 @@ namespace o2lab {
 
 namespace {
 
-/// Returns the value of an option in the text of a .config file, which is "n" if the file does not set it.
-std::string kernel_option_value(const std::string& config, const std::string& name) {
-  const size_t at = config.find("\n" + name + "=");
-  return at == std::string::npos ? "n" : first_line(std::string_view(config).substr(at + name.size() + 2));
-}
-
 /// A misspelt option reads as "n" in every kernel, so CONFIG_KASNA=n would count as met.
 void reject_unlisted_options(const KernelBuild& kernel, const KernelOptions& options) {
-  const std::string config = read_file_or_empty(kernel.dir / "config");
+  const KernelConfigFile config(kernel.dir / "config");
   for (const auto& [name, value] : options)
-    if (value == "n" && !contains(config, "# " + name + " is not set"))
+    if (value == "n" && !config.lists(name))
       fail(
           ErrorKind::input,
           "{}=n: the configuration of the kernel {} does not list this option: it is misspelt, or off together with an option that it depends on",
@@ -60,9 +55,9 @@ std::string define_custom_flavour(const fs::path& repository, const std::string&
 
 std::string unmet_option_reason(const KernelBuild& kernel, const KernelOptions& options) {
   if (options.empty()) return "";
-  const std::string config = "\n" + read_file_or_empty(kernel.dir / "config");
+  const KernelConfigFile config(kernel.dir / "config");
   for (const auto& [name, wanted] : options)
-    if (const std::string value = kernel_option_value(config, name); value != wanted)
+    if (const std::string value = config.value(name); value != wanted)
       return fmt::format("needs {}={}, but the kernel {} has {}", name, wanted,
                          kernel_name_for_users(kernel.flavour), value);
   return "";
@@ -70,24 +65,10 @@ std::string unmet_option_reason(const KernelBuild& kernel, const KernelOptions& 
 
 std::string too_many_cpus_reason(const KernelBuild& kernel, int cpus) {
   if (cpus <= 1) return "";
-  const std::string config = "\n" + read_file_or_empty(kernel.dir / "config");
-  const std::optional<int> max = parse_number<int>(kernel_option_value(config, "CONFIG_NR_CPUS"));
+  const std::optional<int> max = abilities_of(kernel).max_cpus;
   if (!max || cpus <= *max) return "";
   return fmt::format("needs {0} CPUs, but the kernel {1} supports {2}: also request CONFIG_NR_CPUS={0}", cpus,
                      kernel_name_for_users(kernel.flavour), *max);
-}
-
-std::set<unsigned> possible_hz_of(const KernelBuild& kernel) {
-  const std::string config = "\n" + read_file_or_empty(kernel.dir / "config");
-  const unsigned hz = parse_number<unsigned>(kernel_option_value(config, "CONFIG_HZ")).value_or(0);
-  if (hz == 0) return {100, 250, 300, 1000};
-  return {hz};
-}
-
-bool is_custom_kernel_with(const fs::path& repository, const std::string& kernel, const std::string& option) {
-  const KernelRef ref(kernel);
-  return ref.is_custom() &&
-         kernel_option_value("\n" + read_file_or_empty(ref.base().dir(repository) / "config"), option) == "y";
 }
 
 std::string build_kernel_with_options(const fs::path& repository, const std::string& kernel,

@@ -20,8 +20,6 @@ using KernelOptions = std::map<std::string, std::string>;
 std::string unmet_option_reason(const KernelBuild& kernel, const KernelOptions& options);
 /// Returns why the kernel cannot use this many CPUs; empty if it can.
 std::string too_many_cpus_reason(const KernelBuild& kernel, int cpus);
-/// Returns the kernel's CONFIG_HZ, or all values that x86 offers if its configuration is unknown.
-std::set<unsigned> possible_hz_of(const KernelBuild& kernel);
 
 /// Returns the name of a kernel that is like `kernel` and has these options. That is `kernel` itself if it is
 /// built and has them. Otherwise this function builds the flavour custom-HASH, with `modules` as well, and
@@ -35,9 +33,5 @@ std::string build_kernel_with_options(const fs::path& repository, const std::str
 std::string build_custom_kernel(const fs::path& repository, const std::string& kernel,
                                 const KernelOptions& options, const std::set<std::string>& modules,
                                 const StopFd& stop, std::FILE* progress);
-
-/// True if `kernel` is a built custom kernel with this option set to y. The name of such a kernel does not
-/// show whether it has KASAN, lockdep or gcov.
-bool is_custom_kernel_with(const fs::path& repository, const std::string& kernel, const std::string& option);
 
 }  // namespace o2lab

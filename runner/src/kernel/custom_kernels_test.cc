@@ -67,13 +67,6 @@ TEST_F(CustomKernels, MisspeltOptionDoesNotCountAsOff) {
               HasSubstr("CONFIG_OF=n: the configuration of the kernel patched does not list"));
 }
 
-TEST_F(CustomKernels, OptionsOfACustomKernelAreReadFromItsBuild) {
-  fs::create_directory_symlink("stock", KernelRef("custom-1").dir(root_));
-  EXPECT_TRUE(is_custom_kernel_with(root_, "custom-1@none", "CONFIG_NFSD_V4"));
-  EXPECT_FALSE(is_custom_kernel_with(root_, "custom-1", "CONFIG_OFF"));
-  EXPECT_FALSE(is_custom_kernel_with(root_, "custom-2", "CONFIG_NFSD_V4"));
-}
-
 TEST_F(CustomKernels, MountOptionsAreGenericOrInAModule) {
   const KernelBuild kernel = load_kernel(root_, "stock");
   write_file(kernel.modules, std::string("commit=%u\0discard\0", 18));
@@ -81,13 +74,6 @@ TEST_F(CustomKernels, MountOptionsAreGenericOrInAModule) {
                 kernel, {"noatime", "relatime", "nodiratime", "_netdev", "commit=5", "discard", "nodiscard"}),
             "");
   EXPECT_THAT(unknown_mount_option_error(kernel, {"ro", "noatim"}), HasSubstr("has no mount option noatim"));
-}
-
-TEST_F(CustomKernels, HzComesFromTheConfiguration) {
-  const KernelBuild kernel = load_kernel(root_, "stock");
-  EXPECT_THAT(possible_hz_of(kernel), testing::ElementsAre(100, 250, 300, 1000));
-  write_file(kernel.dir / "config", "CONFIG_HZ_250=y\nCONFIG_HZ=250\n");
-  EXPECT_THAT(possible_hz_of(kernel), testing::ElementsAre(250));
 }
 
 TEST_F(CustomKernels, ReasonsNameTheOption) {

@@ -110,14 +110,6 @@ bool KernelRef::is_custom() const {
   return custom.match_whole(name_).has_value();
 }
 
-bool KernelRef::is_instrumented() const {
-  return base().name() == "debug" || base().name() == "kasan";
-}
-
-bool KernelRef::has_kasan() const {
-  return name_.starts_with("kasan");
-}
-
 std::optional<pid_t> KernelRef::bisection_pid() const {
   static const Pattern of_bisection("bisect-([0-9]{1,9})-.*");
   const auto match = of_bisection.match_whole(name_);

@@ -69,10 +69,6 @@ class KernelRef {
   bool is_binary() const;
   /// True for a kernel that is tested as the user has it, without the lab's patches.
   bool is_external() const { return !has_variant() && (is_debian() || is_from_files()); }
-  /// True for the flavours debug (lockdep) and kasan, and for their variants.
-  bool is_instrumented() const;
-  /// True for the flavour kasan and for every name that is derived from it.
-  bool has_kasan() const;
   /// Returns the process ID in a name that for_bisection() made; empty for any other kernel.
   std::optional<pid_t> bisection_pid() const;
 

@@ -14,7 +14,6 @@ TEST(KernelRef, SplitsFlavourAndVariant) {
   EXPECT_EQ(kernel.variant(), "fence-late");
   EXPECT_EQ(kernel.with_base("lab").name(), "lab@fence-late");
   EXPECT_FALSE(kernel.is_flavour());
-  EXPECT_TRUE(kernel.is_instrumented());
   EXPECT_FALSE(KernelRef("stock").has_variant());
   EXPECT_TRUE(KernelRef("stock").is_flavour());
 }

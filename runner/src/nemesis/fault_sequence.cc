@@ -9,12 +9,12 @@
 #include "caseapi/series_parts.h"
 #include "judge/case_skip.h"
 #include "judge/clock_lag.h"
-#include "kernel/custom_kernels.h"
 #include "model/cluster_model.h"
 #include "model/sequence_generator.h"
 #include "model/step_json.h"
 #include "nemesis/step_injector.h"
 #include "nemesis/step_observer.h"
+#include "stack/o2cb_events.h"
 #include "stack/o2cb_files.h"
 
 namespace o2lab {
@@ -135,16 +135,6 @@ class SequenceRun {
 };
 
 /// Returns why the nodes do not trace their decisions, or an empty string.
-std::string missing_trace_reason(Lab& lab) {
-  for (const Node* node : lab.nodes()) {
-    if (missing_part_reason(node->kernel(), series_part::kGeneralFixesPart).empty()) continue;
-    std::string reason = unmet_option_reason(
-        node->kernel(), {{"CONFIG_KPROBE_EVENTS", "y"}, {"CONFIG_OCFS2_DEBUG_MASKLOG", "y"}});
-    if (!reason.empty()) return reason;
-  }
-  return "";
-}
-
 bool is_healthy_and_unmounted(Lab& lab, Node& node) {
   const NodeSet all = numbers_of(lab.nodes());
   if (!node.running() || node.run("grep -q ' ocfs2 ' /proc/mounts").ok()) return false;
@@ -178,7 +168,7 @@ std::optional<Finding> run_sequence_steps(Lab& lab, const model::ClusterShape& s
 }
 
 void run_as_schedule(Lab& lab, const model::ClusterShape& shape, const std::vector<std::string>& steps) {
-  if (const std::string reason = missing_trace_reason(lab); !reason.empty()) throw CaseSkipped(reason);
+  require_o2cb_events(lab.nodes());
   const Schedule whole = lab.use_schedule({lab.seed(), lab.spec().nodes, {}, steps});
   // The shrinker starts from the steps that have run.
   const std::optional<Finding> finding = run_sequence_steps(lab, shape, whole.steps, [&](size_t count) {
@@ -193,8 +183,9 @@ void run_as_schedule(Lab& lab, const model::ClusterShape& shape, const std::vect
 
 void run_requested_fault_sequence(Lab& lab, std::string_view sequence) {
   require_cluster_for_sequences(lab);
-  if (const std::string reason = missing_trace_reason(lab); !reason.empty())
-    fail(ErrorKind::input, "fault sequence: {}", reason);
+  for (const Node* node : lab.nodes())
+    if (const std::string reason = missing_o2cb_events_reason(node->kernel()); !reason.empty())
+      fail(ErrorKind::input, "fault sequence: {}", reason);
   for (Node* node : lab.nodes())
     if (!is_healthy_and_unmounted(lab, *node))
       fail(

@@ -54,6 +54,8 @@ TEST(ConsoleSummary, AnAuditThatWarnsInManyCasesGetsOneLine) {
     run.cases.back().name = name;
   }
   EXPECT_THAT(console_summary(run, "r"), HasSubstr("warning   audit fence lacked evidence in 3 cases"));
+  EXPECT_THAT(console_summary(run, "r"), HasSubstr("incomplete; node2 is not judged")) << "a common reason";
+  run.cases[2].warnings[0].text = "audit fence: node3 is not judged";
   EXPECT_THAT(console_summary(run, "r"), Not(HasSubstr("node2 is not judged")));
 }
 

@@ -19,20 +19,26 @@ std::vector<std::string> input_warnings_of(const RunResult& run) {
 
 std::vector<std::string> warning_lines(const RunResult& run) {
   const std::vector<CaseResult>& cases = run.cases;
-  std::map<std::string, std::set<std::string>> cases_by_audit;
+  std::map<std::string, std::set<std::string>> cases_by_audit, texts_by_audit;
   for (const CaseResult& c : cases)
     for (const Finding& warning : c.warnings)
-      if (!warning.audit.empty()) cases_by_audit[warning.audit].insert(c.full_name());
+      if (!warning.audit.empty()) {
+        cases_by_audit[warning.audit].insert(c.full_name());
+        texts_by_audit[warning.audit].insert(warning.text);
+      }
   std::set<std::string> seen;
   std::vector<std::string> out = input_warnings_of(run);
   for (const CaseResult& c : cases)
     for (const Finding& warning : c.warnings) {
       const size_t count = cases_by_audit[warning.audit].size();
+      std::string detail = "the HTML report tags these cases with a warning";
+      if (const std::string prefix = fmt::format("audit {}: ", warning.audit);
+          texts_by_audit[warning.audit].size() == 1 && warning.text.starts_with(prefix))
+        detail = to_truncated_line(warning.text.substr(prefix.size()));
       const std::string text =
           count > 2
-              ? fmt::format(
-                    "audit {} lacked evidence in {} cases, so its check of them is incomplete; the HTML report tags these cases with a warning",
-                    warning.audit, count)
+              ? fmt::format("audit {} lacked evidence in {} cases, so its check of them is incomplete; {}",
+                            warning.audit, count, detail)
               : fmt::format("{}: {}", c.full_name(), to_truncated_line(warning.text));
       if (seen.insert(text).second) out.push_back(text);
     }

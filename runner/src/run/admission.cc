@@ -8,8 +8,7 @@
 #include "base/paths.h"
 #include "caseapi/servers.h"
 #include "caseapi/topology_file.h"
-#include "kernel/custom_kernels.h"
-#include "kernel/kernel_ref.h"
+#include "kernel/kernel_abilities.h"
 #include "run/case_times.h"
 #include "run/shared_admission.h"
 #include "worker/host_info.h"
@@ -37,18 +36,6 @@ constexpr int kDebianServerVcpuWeight = 6;
 
 /// Memory for QEMU itself, its translated code and its disk path, in addition to the guest's memory.
 constexpr uint64_t kQemuOverheadBytes = 128 << 20;
-/// Minimum memory of a node on a KASAN kernel, which needs shadow memory (min_memory_mib in
-/// kernel-config/lib/result.sh).
-constexpr uint64_t kMinKasanMemoryBytes = 512 << 20;
-
-bool needs_shadow_memory(const std::string& kernel) {
-  return KernelRef(kernel).has_kasan() || is_custom_kernel_with(repository_root(), kernel, "CONFIG_KASAN");
-}
-
-bool is_slow_kernel(const std::string& kernel) {
-  return KernelRef(kernel).is_instrumented() || needs_shadow_memory(kernel) ||
-         is_custom_kernel_with(repository_root(), kernel, "CONFIG_PROVE_LOCKING");
-}
 
 /// The host allocates a page only when the guest touches it. The lab's short cases leave much of the RAM
 /// untouched (lab/docs/dev/nightly-scheduler.md), whereas a suite, a long case or a user's case may fill the
@@ -67,15 +54,15 @@ HostResources resources_for_case(const CaseSpec& spec, const Topology& topology,
     return {kMaxDebianServers * (kDebianServerMemoryBytes + kQemuOverheadBytes),
             kMaxDebianServers * kDebianServerVcpuWeight};
   const std::map<int, std::string> others = kernels_in(spec, topology, flavour_of_run);
+  const KernelAbilities common = abilities_of(repository_root(), effective_flavour(spec, flavour_of_run));
   HostResources out;
   for (int node = 1; node <= spec.nodes; ++node) {
     const auto other = others.find(node);
-    const std::string kernel =
-        other == others.end() ? effective_flavour(spec, flavour_of_run) : other->second;
-    const bool slow = is_slow_kernel(kernel);
+    const KernelAbilities kernel =
+        other == others.end() ? common : abilities_of(repository_root(), other->second);
+    const bool slow = kernel.is_instrumented();
     const uint64_t max_memory =
-        std::max(topology.memory, needs_shadow_memory(kernel) ? kMinKasanMemoryBytes : 0) +
-        kQemuOverheadBytes;
+        std::max(topology.memory, uint64_t{kernel.min_memory_mib} << 20) + kQemuOverheadBytes;
     out.memory +=
         !slow && topology.image == "default" && has_short_workload(spec) ? max_memory / 4 * 3 : max_memory;
     out.vcpus += topology.vcpus * (slow ? kBusyNodeVcpuWeight : 1) *

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "run/kernel_choice.h"
 
+#include "base/strings.h"
+#include "kernel/kernel_abilities.h"
 #include "kernel/node_builds.h"
+#include "reproducer/reproducer_file.h"
 
 namespace o2lab {
 
@@ -14,7 +17,17 @@ void ensure_kernel_built(const fs::path& repository, const std::string& kernel, 
 std::string unsuitable_kernel_reason(const fs::path& repository, const std::string& kernel,
                                      const CaseSpec& spec) {
   if (!spec.kernels.empty()) return "the case runs different kernels on its nodes";
-  return missing_part_reason(load_kernel(repository, kernel), spec.from_part);
+  const KernelBuild build = load_kernel(repository, kernel);
+  const std::string reason = file_system_skip_reason(build, spec);
+  return reason.empty() ? missing_part_reason(build, spec.from_part) : reason;
+}
+
+std::string file_system_skip_reason(const KernelBuild& kernel, const CaseSpec& spec) {
+  // A script or a reproducer that starts on bare nodes may use any file system, or none.
+  if (spec.nodes == 0 || (spec.ready == Ready::booted && is_case_file(spec.file) &&
+                          !contains(read_file_or_empty(spec.file), spec.file_system)))
+    return "";
+  return missing_file_system_reason(kernel, spec.file_system);
 }
 
 std::string tested_part(const KernelBuild& kernel, const CaseSpec& spec) {

@@ -25,4 +25,7 @@ std::string unsuitable_kernel_reason(const fs::path& repository, const std::stri
 /// the fix.
 std::string tested_part(const KernelBuild& kernel, const CaseSpec& spec);
 
+/// Returns why the case cannot run if the kernel lacks its file system; otherwise an empty string.
+std::string file_system_skip_reason(const KernelBuild& kernel, const CaseSpec& spec);
+
 }  // namespace o2lab

@@ -9,6 +9,7 @@
 #include "base/strings.h"
 #include "base/toml_reader.h"
 #include "cluster/volume_disks.h"
+#include "kernel/kernel_abilities.h"
 #include "kernel/kernel_builder.h"
 #include "stack/corosync.h"
 #include "stack/dlm_line.h"
@@ -224,9 +225,8 @@ std::string dlm_requirements_error(const ClusterPlan& plan) {
     const KernelBuild& kernel = kernel_of(plan, node);
     if (is_gfs2(topology) && has_deferred_modules(kernel))
       return fmt::format("the kernel {} was built without gfs2.ko: make kernel", kernel.flavour);
-    const std::string config = read_file_or_empty(kernel.dir / "config");
     const char* option = is_gfs2(topology) ? "GFS2_FS_LOCKING_DLM" : "OCFS2_FS_USERSPACE_CLUSTER";
-    if (!contains(config, fmt::format("\nCONFIG_{}=", option)))
+    if (!KernelConfigFile(kernel.dir / "config").is_enabled(fmt::format("CONFIG_{}", option)))
       return fmt::format(
           "the kernel {} has no CONFIG_{}, which {} needs on the stack dlm: enable that option, or use --kernel patched",
           kernel.flavour, option, topology.file_system);
@@ -242,7 +242,8 @@ constexpr const char* kDlmMembershipViewScript =
     "done < /proc/mounts; "
     "cd /sys/kernel/config/dlm/cluster/comms 2>/dev/null || exit 0; echo live *; "
     "c=; for n in *; do read -r s 2>/dev/null < /sys/kernel/debug/dlm/comms/$n/state && "
-    "[ $s = ESTABLISHED ] && c=\"$c $n\"; done; echo connected $c; "
+    "[ $s = ESTABLISHED ] && c=\"$c $n\"; done; "
+    "if [ -d /sys/kernel/debug/dlm/comms ]; then echo connected $c; else echo connections-unknown; fi; "
     "cd ../spaces; for d in *; do [ -e $d ] && [ $d = ${d#lvm_} ] && (cd $d/nodes && echo domain $d *); done; :";
 
 }  // namespace

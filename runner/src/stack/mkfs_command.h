@@ -10,6 +10,9 @@
 
 namespace o2lab {
 
+/// For `mkfs.gfs2 -o`: the on-disk format that every kernel can mount.
+inline constexpr const char* kOldGfs2FormatOption = "format=1801";
+
 std::string ocfs2_mkfs_command(const Topology& topology, int volume);
 std::string gfs2_mkfs_command(const Topology& topology, int volume);
 

@@ -4,6 +4,7 @@
 #include <cstdio>
 
 #include "stack/mkfs_command.h"
+#include "stack/o2cb_events.h"
 #include "stack/o2cb_files.h"
 #include "stack/o2cb_script.h"
 #include "stack/stack.h"
@@ -22,6 +23,14 @@ class O2cbStack : public ClusterStack {
   NodeSet members(Node& node, int volume) override { return parts_.o2cb.domain_nodes(node, volume); }
 
   std::optional<int> dropped_in(const Event& event) const override {
+    if (event.is(event_type::kConsoleLine)) {
+      const std::string text = event.fields.value("text", "");
+      constexpr std::string_view kBegin = "o2dlm has evicted node ";
+      if (const size_t at = text.find(kBegin);
+          at != std::string::npos &&
+          !missing_o2cb_events_reason(kernel_of(parts_.cluster.plan(), event.node)).empty())
+        return std::atoi(text.c_str() + at + kBegin.size());
+    }
     if (!event.is(event_type::kMembershipChange) || event.fields.value("class", "") != "global" ||
         event.fields.value("event", "") != "down")
       return std::nullopt;
@@ -63,12 +72,20 @@ StackStep global_heartbeat_step(const ClusterPlan& plan) {
           .limit = global_heartbeat_timeout(plan.topology, plan.volumes)};
 }
 
+/// Without debug messages, the kprobe of images/init/mlog.c sees only errors. Cases would take its presence
+/// for a complete trace (has_tracepoints()).
+constexpr const char* kRemoveMlogProbeScript =
+    "\n(cd /sys/kernel/tracing && echo 0 >events/o2cb/o2cb_mlog/enable && echo -:o2cb/o2cb_mlog >>kprobe_events) || :\n";
+
 std::vector<StackStep> o2cb_steps(const ClusterPlan& plan) {
   const Topology& topology = plan.topology;
   const bool user = topology.heartbeat_mode == HeartbeatMode::user;
   StackStep configure{.name = "configure o2cb", .after_every_boot = true};
   for (int node = 1; node <= plan.nodes; ++node)
     configure.scripts[node] = o2cb_script::configure(topology, plan.nodes, node, plan.record);
+  for (auto& [node, script] : configure.scripts)
+    if (plan.kernel != nullptr && !missing_o2cb_events_reason(kernel_of(plan, node)).empty())
+      script += kRemoveMlogProbeScript;
   std::vector<StackStep> steps;
   if (topology.requirements.o2cb_service)
     steps.push_back(

@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "base/shell_words.h"
 #include "base/strings.h"
+#include "kernel/kernel_abilities.h"
 #include "stack/config_calls.h"
 
 namespace o2lab {
@@ -72,10 +73,11 @@ std::string event_order_error(const std::vector<ProbeEvent>& events) {
 }
 
 Probe::Probe(Node& node) : node_(node) {
-  if (const KernelBuild& kernel = node.kernel();
-      kernel.info.contains("binary") && !fs::exists(kernel.dir / "modules/extra/o2probe.ko"))
+  if (!abilities_of(node.kernel()).has_test_module)
     throw CaseSkipped(
-        "needs the test module o2probe, which a binary kernel lacks: use the kernel's source tree, or patched@none instead of debian");
+        node.kernel().info.contains("binary")
+            ? "needs the test module o2probe, which a binary kernel lacks: use the kernel's source tree, or patched@none instead of debian"
+            : "needs the test module o2probe, which did not compile for this source: use --kernel patched for this case");
   node_.sh("modprobe o2probe");
 }
 

@@ -23,6 +23,7 @@
 #include "reproducer/reproducer_file.h"
 #include "reproducer/reproducer_watch.h"
 #include "stack/mkfs_command.h"
+#include "stack/o2cb_events.h"
 #include "worker/artefacts.h"
 #include "worker/lab_control.h"
 #include "worker/mutant_switch.h"
@@ -195,6 +196,7 @@ CaseResult CaseAttempt::run(const RegisteredCase& test_case, const fs::path& cas
   if (!ready) result.started = requested_at;
   const Duration cpu_before = live_cluster_.qemu_cpu_time();
   bool brought_up = false;
+  missing_o2cb_events_.clear();
   std::string skip_reason;
   CaseSpec audited = spec;
   if (!tests_mutants(result.flavour)) failure_state_dir_ = case_dir;
@@ -208,6 +210,8 @@ CaseResult CaseAttempt::run(const RegisteredCase& test_case, const fs::path& cas
     if (!ready) return;
     result.checkpoint = cluster_source_.bring_up(spec, case_dir, seed);
     brought_up = true;
+    if (spec.ready != Ready::booted)
+      missing_o2cb_events_ = missing_o2cb_events_reason(live_cluster_.cluster().plan());
     warn_of_ineffective_requirements(spec, live_cluster_.cluster(), evidence_.record);
     Lab lab(spec, live_cluster_.cluster(), live_cluster_.o2cb(), lab_.hub(), lab_.events(), evidence_.oracle,
             evidence_.record, lab_.options().no_faults, seed, replayed, &known_bugs);
@@ -244,8 +248,10 @@ AuditContext CaseAttempt::audit_context(const CaseSpec& spec, const fs::path& ca
   topology.volumes = spec.volumes;
   Cluster* cluster = live_cluster_.is_up() ? &live_cluster_.cluster() : nullptr;
   if (cluster != nullptr) topology.hz = cluster->topology().hz;
-  return {evidence_.record, lab_.events(), first_event_position_, &lab_.hub(),
-          cluster,          topology,      lab_.runtime_dir(),    case_dir};
+  AuditContext out{evidence_.record, lab_.events(), first_event_position_, &lab_.hub(),
+                   cluster,          topology,      lab_.runtime_dir(),    case_dir};
+  out.missing_o2cb_events = missing_o2cb_events_;
+  return out;
 }
 
 void CaseAttempt::audit_passed_case(const CaseSpec& spec, AuditContext& context,

@@ -66,9 +66,10 @@ class CaseAttempt {
   CaseBundle& bundle_;
   ClusterSource& cluster_source_;
   size_t first_event_position_ = 0;
-  Duration initial_cpu_time_{};     ///< the CPU time of the nodes when the attempt started
-  std::mutex failure_state_mutex_;  ///< needed because the case body may use several threads
-  fs::path failure_state_dir_;      ///< the case directory; cleared once save_failure_state() has run
+  std::string missing_o2cb_events_;  ///< for the audits that run after the cluster has ended
+  Duration initial_cpu_time_{};      ///< the CPU time of the nodes when the attempt started
+  std::mutex failure_state_mutex_;   ///< needed because the case body may use several threads
+  fs::path failure_state_dir_;       ///< the case directory; cleared once save_failure_state() has run
   /// When the body threw an error. Saving the state of the nodes delays its arrival by seconds.
   std::optional<TimePoint> thrown_at_;
 };

@@ -9,7 +9,7 @@
 #include "base/paths.h"
 #include "base/temporary_dir.h"
 #include "base/valid_text.h"
-#include "kernel/custom_kernels.h"
+#include "kernel/kernel_abilities.h"
 #include "stack/checkpoint_cleanup.h"
 #include "stack/checkpoint_key.h"
 #include "stack/stack.h"
@@ -139,7 +139,7 @@ std::optional<CheckpointStore::Found> FreshCluster::find_or_make_checkpoint(cons
   // The gcov kernel uses no checkpoints, because every case's coverage would include the creation of the
   // checkpoint.
   if (options.without_checkpoints || spec.fresh || options.naive_disk || !options.libvirt_uri.empty() ||
-      flavour == "gcov" || is_custom_kernel_with(options.repository, flavour, "CONFIG_GCOV_KERNEL"))
+      abilities_of(options.repository, flavour).has_gcov)
     return std::nullopt;
   evidence_.reset();
   fs::path failure_marker;

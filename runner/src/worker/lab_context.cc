@@ -7,12 +7,16 @@
 
 #include "base/paths.h"
 #include "base/real_date.h"
+#include "base/strings.h"
 #include "base/timeout_error.h"
 #include "caseapi/case_stacks.h"
+#include "caseapi/settings.h"
 #include "caseapi/topology_file.h"
 #include "judge/clock_lag.h"
 #include "judge/finding_id.h"
 #include "kernel/custom_kernels.h"
+#include "kernel/kernel_abilities.h"
+#include "stack/mkfs_command.h"
 #include "stack/o2cb_script.h"
 #include "vm/kvm_approval.h"
 #include "vm/libvirt_hypervisor.h"
@@ -46,6 +50,23 @@ FailureClass failure_class_of_error(const Error& error) {
       return FailureClass::infra;
   }
   return FailureClass::infra;
+}
+
+void fit_plan_to_kernels(ClusterPlan& plan, Ready ready) {
+  Topology& topology = plan.topology;
+  std::set<const KernelBuild*> kernels{plan.kernel};
+  for (const auto& [node, build] : plan.kernels) kernels.insert(build);
+  topology.hz.clear();
+  for (const KernelBuild* kernel : kernels) {
+    KernelAbilities abilities = abilities_of(*kernel);
+    if (ready != Ready::booted && abilities.lacks_file_system(topology.file_system))
+      fail(ErrorKind::environment, "the cluster {}",
+           missing_file_system_reason(*kernel, topology.file_system));
+    topology.hz.merge(abilities.possible_hz);
+    if (topology.file_system == "gfs2" && !abilities.mounts_gfs2_format_1802 &&
+        !contains(topology.format, "format="))
+      append_mkfs_options(topology.format, fmt::format("-o {}", kOldGfs2FormatOption));
+  }
 }
 
 }  // namespace
@@ -188,8 +209,7 @@ ClusterPlan LabContext::cluster_plan_for(const CaseSpec& spec, const fs::path& l
   plan.kernel = &kernel(effective_flavour(spec, options_.flavour));
   for (const auto& [node, flavour] : kernels_in(spec, plan.topology, options_.flavour))
     plan.kernels[node] = &kernel(flavour);
-  plan.topology.hz = possible_hz_of(*plan.kernel);
-  for (const auto& [node, build] : plan.kernels) plan.topology.hz.merge(possible_hz_of(*build));
+  fit_plan_to_kernels(plan, spec.ready);
   plan.image = &image(plan.topology.image);
   add_required_layers(plan);
   plan.accel = accel_;

@@ -18,6 +18,7 @@
 #include "cli/prepare_run.h"
 #include "cli/selection.h"
 #include "commands/nightly/balance.h"
+#include "kernel/kernel_abilities.h"
 #include "kernel/kernel_argument.h"
 #include "kernel/kernel_ref.h"
 #include "report/history.h"
@@ -62,7 +63,8 @@ void add_cases(NightlyPlan& plan, const PlanOptions& options) {
     PlanOptions leg_options = options;
     leg_options.selection = leg.case_selection;
     leg_options.run.flavour = leg.kernel;
-    if (KernelRef(leg.kernel).is_instrumented()) leg_options.omitted_from_lab_test.clear();
+    if (abilities_of(leg_options.run.repository, leg.kernel).is_instrumented())
+      leg_options.omitted_from_lab_test.clear();
     reject_unloadable_scripts(leg_options);
     report_omitted_cases(leg_options, fmt::format("--leg {}:standard", leg.kernel));
     const RecordedTimes known(options.run.repository, RunHistory::default_file(), leg.kernel, leg.topology);

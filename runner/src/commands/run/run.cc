@@ -12,6 +12,7 @@
 #include "base/error.h"
 #include "bugs/expected_failures.h"
 #include "caseapi/case_stacks.h"
+#include "caseapi/settings.h"
 #include "cli/case_requirements.h"
 #include "cli/gtest_flags.h"
 #include "cli/mainline_cases.h"
@@ -25,6 +26,9 @@
 #include "commands/run/run_remote.h"
 #include "commands/run/run_strategy.h"
 #include "commands/run/xfstests_strategy.h"
+#include "kernel/kernel_abilities.h"
+#include "kernel/kernel_ref.h"
+#include "kernel/kernel_request.h"
 #include "report/outcome.h"
 #include "run/admission.h"
 #include "run/gtest_front.h"
@@ -70,6 +74,31 @@ int verify_omissions(RunArguments options, const ExpectedFailures& expected, con
   return run_trials(strategy, options.run, pool_limits_for(options), stop);
 }
 
+/// If the user names no case, the selection depends on what the kernel can do. Only the build shows that,
+/// unless the kernel has Debian's configuration.
+void fit_default_selection_to_kernel(RunArguments& options, const StopFd& stop) {
+  RunOptions& run = options.run;
+  const KernelRef base = KernelRef(run.flavour).base();
+  if (!options.typed_patterns.empty() || gtest_filter_names_cases() || !options.plan.empty() ||
+      options.runs_xfstests || base.is_debian() || base.name() == "stock")
+    return;
+  if (!testing::GTEST_FLAG(list_tests) && options.resume_dir.empty() && options.against.empty() &&
+      last_value_of(options.settings, "Config") == nullptr) {
+    kernel_request().reject_unused_config({run.flavour});
+    if (!options.build_only && !parse_remote_host(run.libvirt_uri)) check_host_for_run(run);
+    build_for_run(run, stop);
+  }
+  options.omitted_from_lab_test = cases_omitted_on_kernel(run);
+  if (!options.file_systems.empty() || !options.stacks.empty() || !options.storages.empty() ||
+      !abilities_of(run.repository, run.flavour).lacks_file_system("ocfs2"))
+    return;
+  run.warnings.emplace_back("the kernel has no ocfs2.ko, so only GFS2 is tested, as with --fs gfs2");
+  fmt::print(stderr, "o2lab: warning: {}\n", run.warnings.back());
+  options.file_systems = {"gfs2"};
+  options.patterns.clear();
+  select_cases_by_cluster_stack(options, run.topology);
+}
+
 }  // namespace
 
 void build_for_arguments(const RunArguments& options, const StopFd& stop) {
@@ -83,6 +112,7 @@ int run_cases(const RunArguments& given, const StopFd& stop) {
   std::optional<ExternalSuite> suite;
   if (!given.suite.empty()) suite.emplace(given, stop);
   RunArguments options = suite ? suite->options() : given;
+  if (!suite) fit_default_selection_to_kernel(options, stop);
   options.run.known_bugs.is_strict = given.known_bugs == "strict";
   for (const RegisteredCase* one : cases_selected_by(options)) {
     apply_setting_options(options.settings, *one);
