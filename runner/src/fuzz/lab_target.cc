@@ -11,6 +11,7 @@
 #include "fuzz/quota_check.h"
 #include "judge/audit.h"
 #include "stack/file_systems.h"
+#include "stack/mkfs_command.h"
 
 namespace o2lab {
 
@@ -48,6 +49,7 @@ std::vector<std::string> mkfs_command(const FuzzVolume& volume, Lab& lab, const 
   } else {
     out = split_words(fmt::format("mkfs.gfs2 -q -O -K -p lock_dlm -t {}:fuzz -j {} -J 8 -r 32 -b {}",
                                   topology.cluster, slots, volume.block));
+    if (contains(topology.format, kOldGfs2FormatOption)) out.insert(out.end(), {"-o", kOldGfs2FormatOption});
   }
   out.insert(out.end(), {device, std::to_string(volume_bytes(volume) / volume.block)});
   return out;
