@@ -9,6 +9,7 @@
 #include "base/strings.h"
 #include "caseapi/lab.h"
 #include "judge/bug_effects.h"
+#include "kernel/kernel_abilities.h"
 #include "kernel/kernel_ref.h"
 
 namespace o2lab {
@@ -45,10 +46,11 @@ bool has_upstream_fix(const KernelBuild& kernel, const std::string& releases) {
 }
 
 bool meets_condition(const KernelBuild& kernel, const KernelCondition& condition) {
-  return (condition.since.empty() || is_since(kernel, condition.since)) &&
+  return (condition.since.empty() || is_since(kernel, condition.since) ||
+          abilities_of(kernel).has_feature_backports) &&
          (condition.before.empty() || !has_upstream_fix(kernel, condition.before)) &&
          (condition.config.empty() ||
-          contains(read_file_or_empty(kernel.dir / "config"), "CONFIG_" + condition.config + "=y"));
+          KernelConfigFile(kernel.dir / "config").value("CONFIG_" + condition.config) == "y");
 }
 
 /// Bug::linux_version is the newest of the recorded versions that needs the fix.

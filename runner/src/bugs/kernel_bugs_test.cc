@@ -73,6 +73,15 @@ TEST(KernelBugs, VersionsAndOptionsLimitABug) {
   EXPECT_FALSE(may_have(kUnfixed + "config = 'B'", kTree, dir.path()));
 }
 
+TEST(KernelBugs, EnterpriseKernelMayHaveABugOfALaterVersion) {
+  constexpr const char* kTree = R"({"source": {"kind": "tree", "base": "5.14"}})";
+  const TemporaryDir dir(fs::temp_directory_path());
+  EXPECT_FALSE(may_have(kUnfixed + "since = '6.4'", kTree, dir.path()));
+  write_file(dir.path() / "config", "# CONFIG_RHEL_DIFFERENCES is not set\n");
+  EXPECT_TRUE(may_have(kUnfixed + "since = '6.4'", kTree, dir.path()));
+  EXPECT_FALSE(may_have(kUnfixed + "before = '5.10'", kTree, dir.path()));
+}
+
 TEST(KernelBugs, BackportLimitsABugInItsStableSeries) {
   const auto is_affected = [](const std::string& base, const char* rest) {
     const nlohmann::json info = {{"source", {{"base", base}, {"version", base + rest}}}};
