@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "vm/libvirt_hypervisor.h"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <poll.h>
 #include <sched.h>
 #include <signal.h>
+#include <sys/mman.h>
+#include <sys/resource.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -26,6 +29,7 @@
 #include "vm/disk_resize.h"
 #include "vm/domain_xml.h"
 #include "vm/gdb_stub.h"
+#include "vm/guest_ram.h"
 #include "vm/libvirt_connection.h"
 #include "vm/libvirt_events.h"
 #include "vm/saved_devices.h"
@@ -82,10 +86,28 @@ void kill_qemu(pid_t pid) {
   for (int tries = 0; tries < 20 && ::kill(pid, 0) == 0; ++tries) ::poll(nullptr, 0, 1);
 }
 
-class LibvirtDomain : public Domain, public GdbStub {
+/// Opens the file with the guest's RAM. A guest without such a file gets an anonymous one, if the host
+/// allows.
+UniqueFd open_guest_ram(NodeSpec& spec) {
+  if (!spec.memory_file.empty()) return UniqueFd(::open(spec.memory_file.c_str(), O_RDONLY | O_CLOEXEC));
+  const uint64_t bytes = uint64_t{spec.memory_mib} << 20;
+  if (rlimit limit{}; ::getrlimit(RLIMIT_FSIZE, &limit) != 0 || limit.rlim_cur < bytes) return {};
+  UniqueFd ram(::memfd_create("o2lab-guest", MFD_CLOEXEC));
+  if (!ram || ::ftruncate(ram.get(), static_cast<off_t>(bytes)) != 0) return {};
+  spec.memory_file = "/proc" / fs::read_symlink("/proc/self") / "fd" / std::to_string(ram.get());
+  return ram;
+}
+
+class LibvirtDomain : public Domain, public GdbStub, public GuestRam {
  public:
-  LibvirtDomain(DomainHandle handle, std::string name, pid_t pid, bool local, LibvirtEvents& events)
-      : handle_(std::move(handle)), name_(std::move(name)), pid_(pid), local_(local), events_(events) {}
+  LibvirtDomain(DomainHandle handle, std::string name, pid_t pid, bool local, LibvirtEvents& events,
+                UniqueFd ram)
+      : handle_(std::move(handle)),
+        name_(std::move(name)),
+        pid_(pid),
+        local_(local),
+        events_(events),
+        ram_(std::move(ram)) {}
   ~LibvirtDomain() override {
     try {
       destroy();
@@ -95,7 +117,12 @@ class LibvirtDomain : public Domain, public GdbStub {
   }
 
   const std::string& name() const override { return name_; }
+  UniqueFd take_ram() final {
+    const std::lock_guard lock(ram_mutex_);
+    return std::move(ram_);
+  }
   void destroy() override {
+    take_ram();
     // A daemon that was killed leaves its QEMUs running.
     if (!local_ && virConnectIsAlive(virDomainGetConnect(handle_.get())) != 1 &&
         process_is_running(pid_, started_))
@@ -175,6 +202,8 @@ class LibvirtDomain : public Domain, public GdbStub {
   unsigned long long started_ = process_start_ticks(pid_);
   bool local_;
   LibvirtEvents& events_;
+  std::mutex ram_mutex_;
+  UniqueFd ram_;
   std::atomic<bool> ended_ = false;
   std::atomic<bool> has_gdb_stub_ = false;
   std::atomic<Duration::rep> cpu_ns_ = 0;
@@ -221,7 +250,10 @@ class LibvirtHypervisor : public Hypervisor {
     const unsigned flags = (embedded_ ? 0U : static_cast<unsigned>(VIR_DOMAIN_START_AUTODESTROY)) |
                            (restored ? static_cast<unsigned>(VIR_DOMAIN_START_PAUSED) : 0U);
     const Connection& connection = connected();
-    const std::string xml = domain_xml(with_preloadable_library(spec), user_, restricted_cpu_list());
+    NodeSpec complete = with_preloadable_library(spec);
+    // The QEMU of a daemon may not be allowed to open the files of this process.
+    UniqueFd ram = embedded_ ? open_guest_ram(complete) : UniqueFd();
+    const std::string xml = domain_xml(complete, user_, restricted_cpu_list());
     DomainHandle handle(virDomainCreateXML(connection.handle.get(), xml.c_str(), flags));
     const bool is_attached = take_clock_attachment(spec.number);
     if (!handle) fail_libvirt(spec.name, "start it");
@@ -233,8 +265,8 @@ class LibvirtHypervisor : public Hypervisor {
     if (spec.accel == Accel::tcg && pid > 0) set_long_time_slices(pid, !spec.clock.file.empty());
     virDomainPtr domain = handle.get();
     // Create the object first, so that the domain is destroyed if its state cannot be loaded.
-    auto created =
-        std::make_unique<LibvirtDomain>(std::move(handle), spec.name, pid, embedded_, *connection.events);
+    auto created = std::make_unique<LibvirtDomain>(std::move(handle), spec.name, pid, embedded_,
+                                                   *connection.events, std::move(ram));
     // The dynamic linker only warns of a library that it cannot preload.
     if (!spec.clock.file.empty() && !is_attached)
       fail(ErrorKind::environment,
