@@ -43,8 +43,8 @@ class RunHistory {
   std::vector<StoredCase> cases(const std::string& name_pattern, const std::string& run_pattern = "*");
   /// Returns, for each combination of case, kernel flavour and topology, the results from its last `max_runs`
   /// runs that began before the wall time `before_ns`. Skips are counted separately. The results are ordered
-  /// oldest first.
-  std::vector<StoredCase> earlier_cases(int64_t before_ns, int max_runs);
+  /// oldest first. With `joins_kernels`, the runs on all kernels count together.
+  std::vector<StoredCase> earlier_cases(int64_t before_ns, int max_runs, bool joins_kernels = false);
   /// Returns the times of the last results with a verdict of each case, newest first. `flavour` and
   /// `topology` (RunResult::topology) select the results; an empty text selects all.
   std::vector<StoredTimes> recent_times(const std::string& flavour, const std::string& topology);

@@ -174,16 +174,16 @@ std::vector<StoredCase> RunHistory::cases(const std::string& name_pattern, const
   return read_cases(found);
 }
 
-std::vector<StoredCase> RunHistory::earlier_cases(int64_t before_ns, int max_runs) {
+std::vector<StoredCase> RunHistory::earlier_cases(int64_t before_ns, int max_runs, bool joins_kernels) {
   Statement found = db_.prepare(fmt::format(
       R"sql(SELECT {}
       FROM (SELECT n.id AS id,
-                   DENSE_RANK() OVER (PARTITION BY n.name, n.flavour, m.topology, n.verdict = 'skip'
+                   DENSE_RANK() OVER (PARTITION BY n.name, {} m.topology, n.verdict = 'skip'
                                       ORDER BY m.started_ns DESC, m.id) AS back
             FROM cases n JOIN runs m ON n.run = m.id WHERE m.started_ns < ?) near
       JOIN cases c ON c.id = near.id JOIN runs r ON c.run = r.id
       WHERE near.back <= ? ORDER BY r.started_ns, c.id)sql",
-      kCaseColumns));
+      kCaseColumns, joins_kernels ? "" : "n.flavour,"));
   found.bind(before_ns).bind(max_runs);
   return read_cases(found);
 }

@@ -2,11 +2,13 @@
 #include "stats/stored_case.h"
 
 #include <algorithm>
+#include <set>
 
 #include "base/installed.h"
 #include "base/valid_text.h"
 #include "console/kernel_report.h"
 #include "judge/audits.h"
+#include "kernel/kernel_ref.h"
 #include "stats/moved_finding.h"
 
 namespace o2lab {
@@ -44,6 +46,35 @@ std::vector<StoredFinding> findings_to_store(const CaseResult& result) {
 
 CaseKey key_of(const StoredCase& one) {
   return {one.name, one.flavour, one.topology};
+}
+
+void adopt_kernel_names(std::vector<StoredCase>& earlier, const std::vector<StoredCase>& tonight) {
+  std::map<std::string, std::set<std::string>> kernels_by_case;
+  std::set<std::string> current;
+  for (const StoredCase& one : tonight) {
+    kernels_by_case[one.name].insert(one.flavour);
+    current.insert(one.flavour);
+  }
+  std::map<std::pair<std::string, std::string>, std::set<std::string>> kernels_by_run_and_case;
+  for (const StoredCase& one : earlier) kernels_by_run_and_case[{one.run_id, one.name}].insert(one.flavour);
+  std::map<std::string, std::string> successors;
+  for (StoredCase& one : earlier) {
+    std::set<std::string> candidates = kernels_by_case[one.name];
+    const std::set<std::string>& in_run = kernels_by_run_and_case[{one.run_id, one.name}];
+    if (candidates.contains(one.flavour)) continue;
+    // A comparison runs a case on two kernels, whose results must stay apart.
+    if (candidates.size() > 1 || in_run.size() > 1)
+      std::erase_if(candidates, [&](const std::string& name) {
+        return in_run.contains(name) || KernelRef(name).variant() != KernelRef(one.flavour).variant();
+      });
+    if (candidates.size() != 1) continue;
+    successors.emplace(one.flavour, *candidates.begin());
+    one.flavour = *candidates.begin();
+  }
+  for (StoredCase& one : earlier)
+    if (kernels_by_case[one.name].empty() && !current.contains(one.flavour) &&
+        successors.contains(one.flavour))
+      one.flavour = successors.at(one.flavour);
 }
 
 std::string label_of(const CaseKey& key) {

@@ -109,6 +109,9 @@ struct CaseKey {
   auto operator<=>(const CaseKey&) const = default;  // NOLINT: the null pointer is in generated code
 };
 CaseKey key_of(const StoredCase& one);
+/// For results of one configuration of a nightly run: gives the earlier results the kernel names of tonight,
+/// because the name of the kernel under test changes with its path and version. StoredCase::kernel is kept.
+void adopt_kernel_names(std::vector<StoredCase>& earlier, const std::vector<StoredCase>& tonight);
 /// Returns "CASE on FLAVOUR, TOPOLOGY", such as "Suite.Name on debug, kernel-defaults". The topology is left
 /// out if the run did not force one topology on all cases.
 std::string label_of(const CaseKey& key);

@@ -105,4 +105,9 @@ SERIES=fix.patch KERNEL=debian   | make kernel                             | o2l
                                  | make lab-nightly JOBS=2 PATTERNS=Quorum | PATTERNS="Quorum".*--jobs '2'
 TABLE
 
+mkdir -p nights/history/binary-old-123456-all
+touch nights/history/binary-old-123456-all/history.db
+check 'a leg keeps its history when its kernel has a new path' grep -q 'there are binary-old-123456-all debug-all$' \
+  <(LEGS='./own.deb:all debug:all' env "${env_of_lab[@]}" "$O2LAB" nightly --dir nights --only unknown 2>&1)
+
 summary

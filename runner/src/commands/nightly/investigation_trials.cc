@@ -28,6 +28,11 @@ std::string compile_error_id(std::string text) {
   return text;
 }
 
+/// Returns the name of the good kernel if tonight's differs. The row would run tonight's kernel in its place.
+std::string earlier_kernel_name(const Investigation& one, const std::string& end) {
+  return end == kGoodEnd && one.search.good.flavour != one.search.bad.flavour ? one.search.good.flavour : "";
+}
+
 }  // namespace
 
 InvestigationTrials::InvestigationTrials(Night& night, Investigation& investigation)
@@ -54,9 +59,12 @@ ChildResult InvestigationTrials::build(const std::string& kernel, const fs::path
   const Investigation& one = investigation_;
   if (rows_.contains(kernel)) return {};
   const TaskLock lock = night_.children.lock(NightResource::builds);
+  const std::string name = earlier_kernel_name(one, kernel);
   if (one.saved_kernels.contains(kernel) &&
-      restore_saved_kernels(night_, one.row, night_.options.dir / one.saved_kernels.at(kernel), root)) {
+      restore_saved_kernels(night_, one.row, night_.options.dir / one.saved_kernels.at(kernel), root) &&
+      (name.empty() || fs::exists(KernelRef(name).dir(root)))) {
     rows_[kernel] = one.row;
+    if (!name.empty()) rows_[kernel].builds.at(0) = name;
     return {};
   }
   const std::string& commit = kernel == kGoodEnd  ? one.search.good.commit

@@ -54,6 +54,7 @@ Investigation investigation_of(const Night& night, const Configuration& row,
     return out;
   }
   out.search.good = comparison.kernels.at(good_run->id);
+  out.search.good.flavour = good_run->flavour;
   out.search.usual_rate = standing.usual_rate.fraction();
   // A run is in NIGHT/CONFIGURATION/SHARD/RUN.
   const fs::path good_night = fs::path(good_run->dir).parent_path().parent_path().parent_path().filename();

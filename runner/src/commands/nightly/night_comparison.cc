@@ -110,7 +110,8 @@ NightComparison compare_night_runs(const std::vector<NightRun>& runs, RunHistory
   const int64_t before =
       &baseline == &history ? latest.front().started_ns : std::numeric_limits<int64_t>::max();
   if (&baseline != &history) std::ranges::move(baseline.stored_runs(), std::back_inserter(out.runs));
-  out.earlier = baseline.earlier_cases(before, kComparedRuns);
+  out.earlier = baseline.earlier_cases(before, kComparedRuns, true);
+  adopt_kernel_names(out.earlier, out.tonight);
   out.report = build_nightly_report(latest, out.tonight, out.earlier, baseline.kernel_reports_before(before),
                                     AcceptedCosts(repository_root()), recorded_bug_rate);
   if (&baseline != &history) std::ranges::for_each(out.report.cases, request_comparisons_with_base);

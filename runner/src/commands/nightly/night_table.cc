@@ -4,7 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <cstdlib>
+#include <set>
 
 #include "base/error.h"
 #include "base/installed.h"
@@ -13,6 +13,7 @@
 #include "base/shell_words.h"
 #include "base/strings.h"
 #include "base/user_text.h"
+#include "commands/nightly/night.h"
 #include "commands/nightly/night_kinds.h"
 #include "commands/nightly/table_columns.h"
 #include "kernel/build_request.h"
@@ -60,16 +61,50 @@ void use_tree_of_kernel(Configuration& row, const NightOptions& options) {
     row.builds.at(0) = "lab";
 }
 
+bool has_changing_name(const KernelRef& kernel) {
+  return kernel.is_from_files() || kernel.has_debian_version_suffix();
+}
+
+/// The name of a row selects its history, so it must not change with the path or version of the kernel under
+/// test. Such a leg keeps the name that it had in its first night.
+std::string name_of_leg(const NightOptions& options, const std::string& kernel,
+                        const std::string& selection) {
+  const auto label_of_kernel = [](const std::string& text) {
+    return contains(text, "/") ? resolve_kernel_argument(text).name() : text;
+  };
+  const std::string suffix = "-" + selection;
+  std::string name = label_of_kernel(kernel) + suffix;
+  if (!has_changing_name(KernelRef(label_of_kernel(kernel))) ||
+      (kernel != options.kernel && !contains(kernel, "/")))
+    return name;
+  std::set<std::string> taken;
+  for (const std::string& leg : split_words(options.legs)) {
+    const std::string other = leg.substr(0, leg.find(':'));
+    if (other == kernel) continue;
+    if (contains(other, "/") || other == options.kernel) return name;  // either leg may be the successor
+    taken.insert(other);
+  }
+  fs::file_time_type newest = fs::file_time_type::min();
+  for (const fs::path& dir : entries_matching(options.dir / "history", "*" + suffix)) {
+    const std::string stored = dir.filename(), label = stored.substr(0, stored.size() - suffix.size());
+    std::error_code missing;
+    const fs::file_time_type written = fs::last_write_time(dir / "history.db", missing);
+    if (written <= newest || taken.contains(label) || !has_changing_name(KernelRef(label))) continue;
+    newest = written;
+    name = stored;
+  }
+  return name;
+}
+
 std::string table_of_legs(const NightOptions& options) {
   std::string out;
   for (const std::string& leg : split_words(options.legs)) {
     const size_t colon = leg.find(':');
     const std::string kernel = leg.substr(0, colon),
                       selection = colon == std::string::npos ? "all" : leg.substr(colon + 1);
-    out += fmt::format("{0}-{1} | cases | {2} | | --selection {1} --topology {3} {4}\n",
-                       contains(kernel, "/") ? resolve_kernel_argument(kernel).name() : kernel, selection,
-                       shell_quoted(kernel), selection == "nightly" ? "kernel-defaults" : "short",
-                       shell_line(options.patterns));
+    out += fmt::format("{0} | cases | {2} | | --selection {1} --topology {3} {4}\n",
+                       name_of_leg(options, kernel, selection), selection, shell_quoted(kernel),
+                       selection == "nightly" ? "kernel-defaults" : "short", shell_line(options.patterns));
   }
   return out;
 }
