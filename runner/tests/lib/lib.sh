@@ -3,7 +3,9 @@
 # Helpers for the shell tests of o2lab: checks, private state directories, and detection of leftover processes and files. Source
 # this file. $O2LAB is the program under test; the default is build/o2lab.
 
-unset CDPATH KERNEL
+unset CDPATH
+# Some tests read KERNEL, but the program must get it only from them.
+export -n KERNEL
 repository=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../.." && pwd)
 O2LAB=$(realpath "${O2LAB:-$repository/build/o2lab}")
 timeout_program=$(command -v timeout)
