@@ -24,6 +24,7 @@
 #include "run/run_trials.h"
 #include "script/reproducer_case.h"
 #include "script/script_case.h"
+#include "worker/bundle.h"
 #include "worker/lab_context.h"
 
 namespace o2lab {
@@ -172,6 +173,11 @@ std::vector<Bug> load_selected_bugs(const ReproOptions& options) {
   return out;
 }
 
+bool is_existing_bundle(const std::string& word) {
+  std::error_code ignored;
+  return fs::exists(word.ends_with(".tar.zst") ? fs::path(word) : fs::path(word) / kManifestName, ignored);
+}
+
 }  // namespace
 
 static int run_repro(const ReproOptions& options, const StopFd& stop) {
@@ -198,7 +204,8 @@ static int run_repro(const ReproOptions& options, const StopFd& stop) {
 
 int repro_command(Args& args) {
   ReproOptions options;
-  apply_kernel_variable(args, {"--json"});
+  // A bundle has its own kernel, and its program knows no other.
+  if (std::ranges::none_of(args.arguments(), is_existing_bundle)) apply_kernel_variable(args, {"--json"});
   args.add(
       "ID|FILE", options.patterns,
       "Directories in cases/bugs/ (none: list them), reproducers (NAME.c, NAME.syz), or the bundle.tar.zst of a failed case, or an extracted bundle");
