@@ -11,14 +11,10 @@
 
 namespace o2lab {
 
-namespace {
-
 bool announces_end_of_kernel(const KernelReport& report) {
   return report.kind == ReportKind::ocfs2_fence || report.kind == ReportKind::panic ||
          report.kind == ReportKind::restart || report.kind == ReportKind::power_down;
 }
-
-}  // namespace
 
 std::vector<std::string> recover_last_messages(Domain* domain, const NodePlan& plan,
                                                const std::vector<KernelReport>& reports, EventLog& events,

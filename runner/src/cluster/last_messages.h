@@ -6,6 +6,8 @@
 
 namespace o2lab {
 
+bool announces_end_of_kernel(const KernelReport& report);
+
 /// Returns the node's last kernel messages that the console has not shown since `boot`, and appends them to
 /// the console log. Returns nothing unless they explain the end of the node and `reports` do not. Releases
 /// the guest's RAM, so only the first call for a domain has a result.

@@ -38,6 +38,7 @@ std::string find_vmcoreinfo(int ram) {
       const std::string page = read_guest_bytes(ram, static_cast<uint64_t>(at), kPageBytes);
       if (std::string text = page.substr(0, page.find('\0')); contains(text, "\nSYMBOL(prb)="))
         found.insert(std::move(text));
+      if (found.size() > 1) return "";
     }
   return found.size() == 1 ? *found.begin() : "";
 }
@@ -60,7 +61,7 @@ class PrintkRing {
 
   /// Returns nothing if the record is unfinished, overwritten or empty.
   std::optional<Record> record(uint64_t id) const {
-    constexpr uint64_t kCommitted = 1ULL << 62, kFinalized = 2ULL << 62;
+    constexpr uint64_t kCommitted = 1ULL << 62, kFinalized = 2ULL << 62, kMaxTextBytes = 2048;
     const uint64_t index = id % power_of_two(descriptors_, "prb_desc_ring.count_bits");
     const uint64_t descriptor = field(descriptors_, "prb_desc_ring.descs") + index * entry("SIZE(prb_desc)");
     const uint64_t state = field(descriptor, "prb_desc.state_var");
@@ -74,8 +75,8 @@ class PrintkRing {
         field(texts_, "prb_data_ring.data") + (begin / size == (next - 1) / size ? begin % size : 0);
     if (begin % 2 != 0 || number_at(block) != id) return std::nullopt;
     const uint64_t info = field(descriptors_, "prb_desc_ring.infos") + index * entry("SIZE(printk_info)");
-    return Record{field(info, "printk_info.ts_nsec") / 1000,
-                  bytes_at(block + sizeof id, field(info, "printk_info.text_len") & 0xffff)};
+    const uint64_t length = std::min(field(info, "printk_info.text_len") & 0xffff, kMaxTextBytes);
+    return Record{field(info, "printk_info.ts_nsec") / 1000, bytes_at(block + sizeof id, length)};
   }
 
  private:
@@ -108,11 +109,11 @@ class PrintkRing {
 }  // namespace
 
 std::vector<std::string> read_printk_tail(int ram) try {
-  constexpr uint64_t kSecondUs = 1'000'000, kMaxRecords = 1000;
+  constexpr uint64_t kSecondUs = 1'000'000, kMaxRecords = 1000, kMaxLines = 2000;
   const PrintkRing ring(ram);
   std::vector<std::string> out;
   uint64_t end_us = 0;
-  for (uint64_t back = 0; back < kMaxRecords; ++back) {
+  for (uint64_t back = 0; back < kMaxRecords && out.size() < kMaxLines; ++back) {
     const std::optional<PrintkRing::Record> record = ring.record(ring.newest_id() - back);
     if (!record) continue;
     end_us = std::max(end_us, record->time_us);
