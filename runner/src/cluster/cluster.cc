@@ -184,8 +184,9 @@ Duration Cluster::boot_limit() const {
   bool slow = false;
   for (int node = 1; node <= plan_.nodes; ++node) {
     const KernelBuild& kernel = kernel_of(plan_, node);
-    // A kernel with the user's configuration has a minimum of memory, and any number of drivers.
-    slow = slow || kernel.info.contains("binary") || abilities_of(kernel).min_memory_mib > 0;
+    // A kernel with the user's configuration has any number of drivers.
+    slow = slow || kernel.info.contains("binary") || kernel.info.value("flavour", "").starts_with("custom") ||
+           abilities_of(kernel).min_memory_mib > 0;
   }
   return (60s + 10s * plan_.nodes) * (slow ? 3 : 1);
 }

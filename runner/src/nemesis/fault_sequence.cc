@@ -134,7 +134,6 @@ class SequenceRun {
   int fault_steps_ = 0, steps_without_race_ = 0;
 };
 
-/// Returns why the nodes do not trace their decisions, or an empty string.
 bool is_healthy_and_unmounted(Lab& lab, Node& node) {
   const NodeSet all = numbers_of(lab.nodes());
   if (!node.running() || node.run("grep -q ' ocfs2 ' /proc/mounts").ok()) return false;
