@@ -61,7 +61,7 @@ KernelAbilities read_abilities(const KernelBuild& kernel, const KernelConfigFile
   out.has_test_module = !kernel.info.contains("modules") || build_lists_module(kernel, "o2probe");
   out.mounts_gfs2_format_1802 = has_gfs2_format_1802(kernel);
   out.has_feature_backports = config.lists("CONFIG_RHEL_DIFFERENCES") || config.lists("CONFIG_SUSE_KERNEL") ||
-                              contains(kernel.release, ".el");
+                              (contains(kernel.release, ".el") && !contains(kernel.release, ".elrepo"));
   // Without tracepoints, a kprobe reads o2cb's debug messages (images/init/mlog.c).
   if (kernel.info.is_object() && !missing_part_reason(kernel, kPartWithTracepoints).empty())
     for (const char* option : {"CONFIG_OCFS2_DEBUG_MASKLOG", "CONFIG_KPROBE_EVENTS"})
