@@ -77,6 +77,7 @@ std::string name_of_leg(const NightOptions& options, const std::string& kernel,
   if (!has_changing_name(KernelRef(label_of_kernel(kernel))) ||
       (kernel != options.kernel && !contains(kernel, "/")))
     return name;
+  if (fs::exists(options.dir / "history" / name / "history.db")) return name;
   std::set<std::string> taken;
   for (const std::string& leg : split_words(options.legs)) {
     const std::string other = leg.substr(0, leg.find(':'));
