@@ -69,7 +69,7 @@ HostCheckResult check_free_space(const char* what, const fs::path& dir, uint64_t
 }
 
 HostCheckResult check_kernel_build(const fs::path& root, const char* flavour, CheckLevel level_if_missing) {
-  const std::string what = fmt::format("kernel {}", kernel_name_for_users(flavour));
+  const std::string what = fmt::format("kernel {}", flavour);  // scripts look this name up in --json
   if (!kernel_is_built(root, flavour))
     return {has_build_recipes(root) ? CheckLevel::note : level_if_missing, what,
             "not built: " + kernel_build_command(flavour)};
