@@ -63,5 +63,11 @@ LAB_CASE(
   run_scripts(lab, {"durability"});
 }
 
+LAB_CASE(
+    EntryPoints, CallsBesideKnownBugsWork, OnFileSystem("ocfs2"), ForFuzzing(), Nightly(),
+    Guards("the calls that are nearest to a known bug work, and the bug damages no more than is known")) {
+  run_scripts(lab, {"neighbours-data", "neighbours-inodes", "neighbours-faults"});
+}
+
 }  // namespace entry_point_cases
 }  // namespace o2lab
