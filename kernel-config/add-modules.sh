@@ -29,7 +29,10 @@ flavour=$(jq -r .flavour "$kernel/build.json")
 key=$({ printf '%s\n' "$@" && cat "$kernel/build.json" "$kernel/modules.erofs" "${BASH_SOURCE[0]}"; } | sha256sum | cut -c1-16)
 begin_layer "modules-$key"
 modules=$work/lib/modules
-all_modules=${cache%/*}/kernel/$(jq -r --arg release "$release" '.all_modules // "stock/" + $release' "$kernel/build.json")
+package=$(jq -r --arg release "$release" '.all_modules // "stock/" + $release' "$kernel/build.json")
+# A CI job has the modules of the package among the builds that it received (lab/ci/step.sh), and not in its cache.
+all_modules=${here%/*}/build/all-modules/$package
+[[ -d $all_modules ]] || all_modules=${cache%/*}/kernel/$package
 
 # list_module_files ROOT MODULE: prints the module and its dependencies as paths below lib/modules/RELEASE. Prints nothing for a
 # built-in module, and fails for an unknown one.

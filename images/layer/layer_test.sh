@@ -108,6 +108,11 @@ expect 0 'dm-selector.ko:' cat "$work/modules/prefix/0/1.0/modules.dep"
 expect 1 '^$' test -e "$work/modules/1.0/kernel/net"
 expect 0 patched nm "$work/modules/1.0/kernel/fs/ocfs2/ocfs2.ko"
 expect 2 'has no module dm_pth; similar names: dm_path$' "${add_modules[@]}" dm_pth
+mkdir -p "$work/shard/build/all-modules/stock"
+ln -s "$top/kernel-config" "$top/images" "$work/shard"
+mv "$debian" "$work/shard/build/all-modules/stock"
+expect 3 'not in the cache' "${add_modules[@]}" dm_path
+expect 0 'added the modules dm_path' "$work/shard/kernel-config/add-modules.sh" "$work/kernel" dm_path
 write "$work/kernel/build.json" '{"flavour": "debug"}'
 expect 0 '^layer is ready' "${add_modules[@]}" ocfs2
 expect 4 'the kernel debug was built without the module dm_path' "${add_modules[@]}" dm_path

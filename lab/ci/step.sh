@@ -55,6 +55,20 @@ unpack_build() {
 
 nightly() { run_forwarding_signals "$root/runner/o2lab" nightly "$@" --dir "$root/nights" || code=$?; }
 
+# Adds all modules of each packaged kernel to the builds, since a case may request any of them (kernel-config/add-modules.sh).
+link_packaged_modules() {
+  local kernel modules file
+  for kernel in "$root"/nights/roots/*/build/kernel/*/build.json; do
+    modules=$(jq -r '"\(.all_modules // "stock/\(.release)")/lib/modules/\(.release)"' "$kernel")
+    for file in "${XDG_CACHE_HOME:-$HOME/.cache}/o2lab/kernel/$modules"/*; do
+      # These links point to the headers.
+      if [[ ${file##*/} =~ ^(build|source)$ ]]; then continue; fi
+      mkdir -p "${kernel%/kernel/*}/all-modules/$modules"
+      ln -sf -t "${kernel%/kernel/*}/all-modules/$modules" "$file"
+    done
+  done
+}
+
 # The kernels are built only here, because the hash of a tree includes the times of its files, which differ in each checkout.
 build() {
   local file files
@@ -68,6 +82,7 @@ build() {
   nightly build "${SHARDS:-1}" --keep all
   [[ -e $root/nights/latest ]] || return 0
   readlink "$root/nights/latest" >"$root/night"
+  link_packaged_modules
   files=("$root"/nights/{[0-9]*,roots/*/build,histor[y],*.json})
   pack build.tar.zst --dereference runner night "${files[@]#"$root"/}"
   echo "wrote $artifacts/build.tar.zst"

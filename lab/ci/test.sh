@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Runs the make steps of github.yml on nodes, with two short cases in two shards. Each job starts with only the artifacts of the
-# jobs that it needs. Takes a few minutes, and is not part of make test.
+# jobs that it needs, and each shard with an empty cache. Takes a few minutes, and is not part of make test.
 # Usage: [MAKE='lab/container/o2lab make'] [TREE=~/linux] [CASES=…] lab/ci/test.sh
 # Without TREE, the steps get Debian's unpatched kernel, which needs no whole compile.
 set -euo pipefail
@@ -9,7 +9,6 @@ set -euo pipefail
 # shellcheck source=runner/tests/lib/lib.sh
 source "$(dirname "$0")/../../runner/tests/lib/lib.sh"
 cd "$repository"
-# A container sees only the checkout, and gets variables only as arguments of make.
 mkdir -p results
 work=$(mktemp -d "$repository/results/ci-test-XXXXXX")
 trap 'rm -rf "$tmp" "$rt" "$work"' EXIT
@@ -31,7 +30,7 @@ job() {
 job build "${targets[0]}" '' "KERNEL_SRC=${TREE:-}"
 check 'the build succeeds' test "$code" = 0
 for shard in 1 2; do
-  job "shard-$shard" "${targets[1]}" build "SHARD=$shard"
+  job "shard-$shard" "${targets[1]}" build "SHARD=$shard" "XDG_CACHE_HOME=$work/cache-$shard" 'ARGS=--modules dm_flakey'
   check "shard $shard succeeds" test "$code" = 0
 done
 job report "${targets[2]}" 'shard-1 shard-2'
