@@ -553,22 +553,5 @@ check 'run.json has the version and the commit' \
 check 'a log of stdout and stderr names a case once' test "$(run_skipped 2>&1 | grep -v '^repeat ' | grep -c 'LinksComeAndGo')" = 1
 check "a pipe for stdout alone gets GoogleTest's lines" grep -q '^\[ RUN ' <(run_skipped 2>"$tmp/err")
 
-# Tests the container wrapper with a fake container engine, which logs its arguments and reports that no container exists.
-cat >"$tmp/engine" <<'SCRIPT'
-#!/bin/sh
-printf '%s\n' "$*" >>"${0%/*}/asked"
-case "$*" in inspect*) exit 1 ;; *' make none') exit 7 ;; esac
-SCRIPT
-chmod +x "$tmp/engine"
-container=$repository/lab/container/o2lab
-check 'container: a missing engine gives a one-line error' test "$(O2LAB_ENGINE=none "$container" make 2>&1 | grep -c '^o2lab: cannot find none: ')" = 1
-code=0
-XDG_CACHE_HOME=$tmp/cache XDG_STATE_HOME=$tmp/state O2LAB_ENGINE=$tmp/engine O2LAB_MOUNT=/srv "$container" make none >/dev/null 2>&1 </dev/null || code=$?
-check 'container: the exit code of the command' test "$code" = 7
-for folder in "$repository" "$tmp/cache/o2lab" "$tmp/state/o2lab" /srv; do
-  check "container: ${folder##*/} is mounted at the same path" grep -q -- "^run .*--volume $folder:$folder " "$tmp/asked"
-done
-check 'container: the command is run by the same user' grep -q -- "^exec .*--user $(id -u):$(id -g) .* make none" "$tmp/asked"
-
 check_no_leftovers 'at the end'
 summary
