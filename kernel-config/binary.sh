@@ -58,6 +58,7 @@ write_binary_kernel_dir() { # DIR
   link_all_modules
   require_lab_features "$1/config"
   install_binary_modules "$1"
+  warn_about_missing_file_system "$1/config"
   complete_config_and_version "$1/config"
   printf '%s\n' "$release" >"$1/release"
   : >"$1/warnings"

@@ -10,7 +10,7 @@ PATH=$PATH:/usr/sbin:/sbin
 
 unset CDPATH
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
-for library in common debian source series fixes config compile probe result stock minimal prefixes modules; do
+for library in common debian source series fixes config file_systems compile probe result stock minimal prefixes modules; do
   # shellcheck source=/dev/null
   . "$here/lib/$library.sh"
 done
@@ -192,7 +192,7 @@ build() { # DIR
       exit 0
     fi
     compile_kernel_and_modules
-    probe_build kernel_make O2CB_SRC="$src/fs/ocfs2/cluster"
+    if is_module OCFS2_FS; then probe_build kernel_make O2CB_SRC="$src/fs/ocfs2/cluster"; else rm -rf "$work/probe"; fi
     write_kernel_dir "$1"
   fi
 }

@@ -25,6 +25,8 @@ export REAL_O2LAB
 . "$here/test/debian_binary.sh"
 # shellcheck source=test/config.sh
 . "$here/test/config.sh"
+# shellcheck source=test/foreign_tree.sh
+. "$here/test/foreign_tree.sh"
 # shellcheck source=test/custom.sh
 . "$here/test/custom.sh"
 # shellcheck source=test/patches.sh

@@ -6,8 +6,8 @@
 declare -A module_paths=() is_built_in=() is_installed=()
 
 # MODULE:OPTION. The other modules of stock/*.modules are optional.
-required_modules=(ocfs2:OCFS2_FS ocfs2_stack_o2cb:OCFS2_FS_O2CB virtio_pci:VIRTIO_PCI virtio_blk:VIRTIO_BLK virtio_net:VIRTIO_NET
-  virtio_scsi:SCSI_VIRTIO virtio_console:VIRTIO_CONSOLE sd_mod:BLK_DEV_SD overlay:OVERLAY_FS qemu_fw_cfg:FW_CFG_SYSFS)
+required_modules=(virtio_pci:VIRTIO_PCI virtio_blk:VIRTIO_BLK virtio_net:VIRTIO_NET virtio_scsi:SCSI_VIRTIO
+  virtio_console:VIRTIO_CONSOLE sd_mod:BLK_DEV_SD overlay:OVERLAY_FS qemu_fw_cfg:FW_CFG_SYSFS)
 required_options=(BLK_DEV_INITRD DEVTMPFS TMPFS SERIAL_8250_CONSOLE DEBUG_FS MODULE_UNLOAD KPROBE_EVENTS)
 
 has_module() { [[ -n ${module_paths[$1]:-}${is_built_in[$1]:-} ]]; }
@@ -79,11 +79,18 @@ refuse_other_release() { refuse "the modules are for $1, but the kernel image is
 
 # require_lab_features CONFIG: also sets disk_format, the file system of the node's read-only disks.
 require_lab_features() {
-  local entry missing=() advice
+  local entry missing=() cluster_modules=() advice
   disk_format=erofs
   # Before Linux 5.4, EROFS was a staging driver.
   if ! has_module erofs || (($(version_number "$release") < 5004000)); then disk_format=ext4; fi
-  for entry in "${required_modules[@]}" "$disk_format:${disk_format^^}_FS"; do
+  if has_module ocfs2; then
+    cluster_modules=(ocfs2_stack_o2cb:OCFS2_FS_O2CB)
+  elif has_module gfs2; then
+    cluster_modules=(dlm:DLM)
+  else
+    missing=('ocfs2 (CONFIG_OCFS2_FS) or gfs2 (CONFIG_GFS2_FS)')
+  fi
+  for entry in "${cluster_modules[@]}" "${required_modules[@]}" "$disk_format:${disk_format^^}_FS"; do
     has_module "${entry%:*}" || grep -qx "CONFIG_${entry#*:}=y" "$1" || missing+=("${entry%:*} (CONFIG_${entry#*:})")
   done
   if ((${#missing[@]})) && [[ -n $other_release ]]; then refuse_other_release "$other_release"; fi
@@ -101,6 +108,15 @@ require_lab_features() {
   fi
   printf -v entry '%s, ' "${missing[@]}"
   refuse "the kernel $release lacks ${entry%, }${advice:-; use the generic kernel of this version, $source_version}"
+}
+
+# Distributions put the cluster file systems into separate packages, which are easy to forget.
+warn_about_missing_file_system() { # CONFIG
+  local name
+  for name in ocfs2 gfs2; do
+    if has_module "$name" || ! grep -qx "CONFIG_${name^^}_FS=m" "$1"; then continue; fi
+    notice "warning: $label: the module $name is configured but missing, so its cases are skipped$(advice_for_split_packages)"
+  done
 }
 
 print_decompressed() { # FILE

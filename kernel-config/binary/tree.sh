@@ -37,12 +37,13 @@ list_uncompiled_edits() {
 }
 
 check_tree_is_up_to_date() {
-  local source directory file edits modules
+  local source directory file edits modules name
   source=$(source_of_built_tree)
   [[ -f $built_tree/vmlinux ]] || refuse_unbuilt_tree 'the tree has no vmlinux'
-  if grep -qx CONFIG_OCFS2_FS=m "$built_tree/.config" && [[ ! -f $built_tree/fs/ocfs2/ocfs2.ko || ! -f $built_tree/modules.order ]]; then
-    refuse_unbuilt_tree 'the modules are not built'
-  fi
+  for name in ocfs2 gfs2; do
+    grep -qx "CONFIG_${name^^}_FS=m" "$built_tree/.config" || continue
+    [[ -f $built_tree/fs/$name/$name.ko && -f $built_tree/modules.order ]] || refuse_unbuilt_tree 'the modules are not built'
+  done
   edits=$(list_uncompiled_edits "$source")
   for directory in ${module_dirs//|/ }; do
     modules=$(list_tree_modules | grep "^$directory/") || continue
@@ -57,11 +58,8 @@ check_tree_is_up_to_date() {
   [[ -z $file ]] || notice "warning: ${file#"$source"/} has changed since $built_tree was built; the kernel does not have that change"
 }
 
-# Builds o2probe against the tree. That fails if the tree needs another compiler, and only a few cases need the module.
 add_probe_for_built_tree() { # DIR
-  if (probe_build run_in_clean_env make -C "$built_tree" O2CB_SRC="$(source_of_built_tree)/fs/ocfs2/cluster") 2>/dev/null; then
-    probe_install "$work/guest" "$1"
-  else
-    notice "the test module o2probe does not compile for this tree, so its cases are skipped: $(first_log_error "$work/log/probe.log")"
-  fi
+  has_module ocfs2 || return 0
+  probe_build run_in_clean_env make -C "$built_tree" O2CB_SRC="$(source_of_built_tree)/fs/ocfs2/cluster"
+  probe_install "$work/guest" "$1"
 }

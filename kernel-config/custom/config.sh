@@ -50,10 +50,6 @@ die_of_bad_request() { # TEXT
   die 2 "$1"
 }
 
-complete_config() {
-  kernel_make olddefconfig >>"$work/log/config.log" 2>&1 || die_after_build_failure "$work/log/config.log" 'make olddefconfig failed'
-}
-
 # option_of_module NAME: prints the option that builds the module.
 option_of_module() {
   grep -rhoE --include=Makefile --include=Kbuild --exclude-dir=tools --exclude-dir=um \

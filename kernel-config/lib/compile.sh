@@ -109,12 +109,14 @@ is_kasan() { grep -qx CONFIG_KASAN=y "$obj/.config"; }
 die_after_build_failure() {
   local code=4 first
   first=$(first_log_error "$1")
-  if grep -qE 'No space left on device|Killed signal|Cannot allocate memory|Input/output error' "$1"; then code=3; fi
-  die "$code" "$2: ${first#"$src/"} (log $1)"
+  if shows_host_error "$1"; then code=3; fi
+  die "$code" "$2: ${first#"${src:-}/"} (log $1)"
 }
+
+shows_host_error() { grep -qE 'No space left on device|Killed signal|Cannot allocate memory|Input/output error' "$1"; } # LOG
 
 # first_log_error LOG: prints the first error of a make log. The last line usually reports only that make failed.
 first_log_error() {
-  grep -m1 -E ": (fatal )?error: |^ERROR: |undefined reference|: not found$" "$1" ||
+  grep -m1 -E ": (fatal )?error: |^ERROR: |undefined reference|: (not found|Permission denied)$" "$1" ||
     grep -m1 -F "*** " "$1" || tail -n1 "$1"
 }

@@ -7,7 +7,8 @@ list_probe_sources() {
   find "$here/probe" -type f | LC_ALL=C sort
 }
 
-# probe_build MAKE...: builds $work/probe/o2probe.ko. MAKE is the command that runs the kernel's make for this flavour.
+# probe_build MAKE...: builds $work/probe/o2probe.ko. MAKE is the command that runs the kernel's make for this flavour. Only a
+# few cases need the module, so a user's kernel may lack it.
 probe_build() { # MAKE...
   local log=$work/log/probe.log file
   if [[ ! -d $here/probe ]]; then return; fi
@@ -15,15 +16,16 @@ probe_build() { # MAKE...
   rm -rf "$work/probe"
   mkdir -p "$work/probe"
   while IFS= read -r file; do cp "$file" "$work/probe/"; done < <(list_probe_sources)
-  if ! "$@" M="$work/probe" W=1 modules </dev/null >"$log" 2>&1; then
-    die_after_build_failure "$log" 'building the probe module failed'
-  fi
+  if "$@" M="$work/probe" W=1 modules </dev/null >"$log" 2>&1; then return; fi
+  if [[ $source_kind == debian ]] || shows_host_error "$log"; then die_after_build_failure "$log" 'building the probe module failed'; fi
+  rm -rf "$work/probe"
+  notice "the test module o2probe does not compile for this tree, so its cases are skipped: $(first_log_error "$log")"
 }
 
 # probe_install: installs the stripped module into MODS/lib/modules, which becomes the modules image, and the module with symbols
 # into DIR/modules.
 probe_install() { # MODS DIR
-  if [[ ! -d $here/probe ]]; then return; fi
+  if [[ ! -f $work/probe/o2probe.ko ]]; then return; fi
   mkdir -p "$1/lib/modules/$release/extra" "$2/modules/extra"
   strip --strip-debug -o "$1/lib/modules/$release/extra/o2probe.ko" "$work/probe/o2probe.ko"
   cp "$work/probe/o2probe.ko" "$2/modules/extra/"

@@ -48,12 +48,13 @@ install_modules() { # DIR
   kernel_make INSTALL_MOD_PATH="$mods" INSTALL_MOD_STRIP=1 modules_install >"$log" 2>&1 ||
     die 3 "modules_install failed: $(first_log_error "$log") (log $log)"
   rm -f "$mods/lib/modules/$release/build" "$mods/lib/modules/$release/source"
-  [[ -f $mods/lib/modules/$release/kernel/fs/ocfs2/ocfs2.ko ]] ||
-    die 4 "the build did not produce fs/ocfs2/ocfs2.ko (log $work/log/compile.log)"
+  for file in $(list_file_system_modules); do
+    [[ -f $mods/lib/modules/$release/kernel/$file ]] || die 4 "the build did not produce $file (log $work/log/compile.log)"
+  done
   probe_install "$mods" "$1"
   create_modules_image "$mods/lib/modules" "$1/modules.erofs"
   # Keep the modules with symbols and line numbers, for decoding an oops.
-  (cd "$obj" && find fs -name "*.ko") | while IFS= read -r file; do
+  (cd "$mods/lib/modules/$release/kernel" && find fs -name "*.ko") | while IFS= read -r file; do
     mkdir -p "$1/modules/${file%/*}"
     if [[ -n $vmlinux_from ]] && cmp -s "$obj/$file" "$vmlinux_from/modules/$file"; then
       ln "$vmlinux_from/modules/$file" "$1/modules/$file"

@@ -7,7 +7,6 @@
 #include <linux/debugfs.h>
 #include <linux/delay.h>
 #include <linux/jiffies.h>
-#include <linux/kfence.h>
 #include <linux/kthread.h>
 #include <linux/list.h>
 #include <linux/module.h>
@@ -18,6 +17,13 @@
 #include <linux/slab.h>
 #include <linux/string.h>
 #include <linux/vmalloc.h>
+
+/* Kernels before 5.12 do not have this header. */
+#ifdef CONFIG_KFENCE
+#include <linux/kfence.h>
+#else
+#define is_kfence_address(address)	false
+#endif
 
 #include "o2probe.h"
 

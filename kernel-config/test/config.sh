@@ -8,6 +8,13 @@ test_unmet_option() {
   printf 'GONE\nKEPT\n' >"$repo/kernel-config/fragments/options"
   printf 'CONFIG_GONE=y\nCONFIG_KEPT=y\n' >>"$repo/kernel-config/fragments/base.config"
   run KERNEL_SRC="$tree"
+  expect_code 0
+  expect_output 'CONFIG_GONE=y was requested, but the configuration has n; the build continues'
+  run_with_debian_version 6.1.1-1
+  expect_code 4
+  echo CONFIG_GONE=y >>"$repo/kernel-config/custom/required.config"
+  echo '// new' >>"$tree/kernel/core.c"
+  run KERNEL_SRC="$tree"
   expect_code 4
   expect_output 'fragments/base.config:4: CONFIG_GONE=y was requested, but the configuration has n'
   expect_output '1 option(s) listed above did not take effect'
@@ -55,4 +62,13 @@ test_config_mode_compiles_nothing() {
   expect_output '/obj/.config'
   run_mode --config KERNEL=stock KERNEL_SRC=6.1
   expect_code 2
+}
+
+test_configurations_have_the_modules_of_xfstests() {
+  local module
+  name=modules_of_xfstests
+  out=$(grep -A2 'requirements.modules = ' "$here/../runner/src/xfstests/xfstests_case.cc" | grep -oE '(dm|scsi)_[a-z_]+')
+  for module in ${out/thin_pool/thin_provisioning}; do
+    expect_same "configurations with $module" "$(cat "$here"/{fragments/base,custom/required}.config | grep -cE "^CONFIG_${module^^}[?]?=m")" 2
+  done
 }

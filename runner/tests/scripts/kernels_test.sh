@@ -105,7 +105,7 @@ test_packages() {
   accepted 'a directory of packages' rpms
   builds 'a further module' '' steps.sh --modules nbd
   check 'it is in a layer' grep -qa 'kernel/block/nbd.ko:' "$cache"/layer/modules-*/modules.erofs
-  refused 'only the core package' 'lacks ocfs2 \(CONFIG_OCFS2_FS\), .*give all of them' rpms/core.rpm
+  refused 'only the core package' 'lacks ocfs2 \(CONFIG_OCFS2_FS\) or gfs2 .*give all of them' rpms/core.rpm
   refused 'only the modules' 'no kernel image' rpms/extra.rpm
   check 'KERNEL= takes a path' make -s -C "$root" -o deps -o runner kernel KERNEL="$PWD/whole.deb"
 
@@ -145,6 +145,10 @@ test_directories() {
   check 'the root disk is ext4, and belongs to root' grep -qE 'User: +0 +Group: +0 .*Size: 6' \
     <(for disk in "$cache"/layer/ext4-*/disk.ext4; do debugfs -R 'stat file' "$disk" 2>&1; done)
 
+  copy_as gfs2-only && rm -r "$modules/kernel/fs/ocfs2" && fake_module "$modules/kernel/fs/gfs2/gfs2.ko" "$release"
+  refused 'GFS2 without the DLM' 'lacks dlm \(CONFIG_DLM\);' gfs2-only
+  fake_module "$modules/kernel/fs/dlm/dlm.ko" "$release"
+  expect 'GFS2 is enough' 0 'the module ocfs2 is configured but missing' build ./gfs2-only
   copy_as no-virtio && sed -i /virtio_scsi/d "$modules/modules.builtin"
   refused 'no virtio' 'lacks virtio_scsi \(CONFIG_SCSI_VIRTIO\);' no-virtio
   copy_as no-jbd2 && rm "$modules/kernel/fs/jbd2.ko"
