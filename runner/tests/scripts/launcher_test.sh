@@ -45,9 +45,9 @@ check 'o2lab runs in the current directory' grep -q -- "--workdir $tmp " "$tmp/c
 check 'the container is reused' was_not_restarted
 
 mapfile -t documented < <(grep '^|' "$repository/lab/docs/variables.md" | cut -d'|' -f2 | grep -oE '[A-Z][A-Z0-9_]+')
-launch "${documented[@]/%/=$tmp/value}" UNLISTED=1 "$launcher" list
+launch "${documented[@]/%/=$tmp/value}" TERM=xterm UNLISTED=1 "$launcher" list
 check 'exactly the variables of the manual are passed on' \
-  diff <(printf '%s\n' HOME KERNEL_CONFIG "${documented[@]}" | sort -u) <(grep -oP -- '--env=\K\w+' "$tmp/calls" | sort -u)
+  diff <(printf '%s\n' HOME TERM KERNEL_CONFIG "${documented[@]}" | sort -u) <(grep -oP -- '--env=\K\w+' "$tmp/calls" | sort -u)
 
 launch KERNEL_CONFIG=/usr/src/report.config "$launcher" list
 check 'an idle container restarts for the path in a variable' was_mounted /usr/src
