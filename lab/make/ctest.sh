@@ -4,6 +4,8 @@
 # Usage: ctest.sh 'LABEL…' 'NAME…'    a NAME is a regular expression for the whole name; an empty list selects all
 #        ctest.sh --list              prints the name, the labels and the command of each test, as JSON lines
 set -euo pipefail
+# Tests compare messages, in which the launcher of the container would change the name of the program.
+unset O2LAB_CALLED_AS
 
 # shellcheck source=lab/make/lib.sh
 source "$(dirname "$0")/lib.sh"

@@ -42,6 +42,7 @@ check 'the checkout is mounted' was_mounted "$(mount_point_of "$repository")"
 check 'make runs in the checkout, as the same user' grep -q -- "^exec .*--user $(id -u):$(id -g) --workdir $repository " "$tmp/calls"
 launch "$launcher" run steps.sh
 check 'o2lab runs in the current directory' grep -q -- "--workdir $tmp " "$tmp/calls"
+check 'messages name the launcher' grep -qF "O2LAB_CALLED_AS=$launcher " "$tmp/calls"
 check 'the container is reused' was_not_restarted
 
 mapfile -t documented < <(grep '^|' "$repository/lab/docs/variables.md" | cut -d'|' -f2 | grep -oE '[A-Z][A-Z0-9_]+')
