@@ -8,7 +8,7 @@ unset CDPATH
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
-unset SERIES FIXES
+unset SERIES FIXES O2LAB_CI
 # Only the real program parses bug.toml.
 REAL_O2LAB=$(realpath -m "${O2LAB:-$here/../build/o2lab}")
 export REAL_O2LAB

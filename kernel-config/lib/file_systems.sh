@@ -3,6 +3,7 @@
 # Decides which cluster file systems a kernel from source gets. Either OCFS2 or GFS2 is enough.
 
 is_module() { grep -qx "CONFIG_$1=m" "$obj/.config"; } # OPTION
+is_enterprise_linux() { [[ -f $src/Makefile.rhelver ]]; }
 
 list_file_system_modules() {
   if is_module OCFS2_FS; then echo fs/ocfs2/ocfs2.ko; fi
@@ -11,29 +12,32 @@ list_file_system_modules() {
 
 # Enterprise Linux does not ship OCFS2, and does not adapt fs/ocfs2 to its backports. In any other source, and after a user's patch
 # to fs/ocfs2, a compile error is a finding that must not turn into skipped cases.
-may_omit_ocfs2() {
-  local patch
-  [[ -f $src/Makefile.rhelver && -d $src/fs/ocfs2 ]] || return 1
-  for patch in "${patches[@]}"; do
-    [[ $patch == "$here"/fixes/* || $(touched_paths "$patch") != *fs/ocfs2/* ]] || return 1
-  done
-}
+may_omit_ocfs2() { is_enterprise_linux && [[ -d $src/fs/ocfs2 ]] && ! user_patches_touch fs/ocfs2/; }
 
 # Prints the inputs of select_file_systems other than the configuration.
 print_file_system_inputs() {
-  if may_omit_ocfs2; then find "$src/fs/ocfs2" -type f -print0 | LC_ALL=C sort -z | xargs -0 cat; fi
+  may_omit_ocfs2 || return 0
+  find "$src/fs/ocfs2" -type f -print0 | LC_ALL=C sort -z | xargs -0 cat
+  print_user_patches
+}
+
+omit_ocfs2_unless_it_compiles() {
+  local log=$work/log/ocfs2.log error
+  if kernel_make fs/ocfs2/ >"$log" 2>&1; then
+    : >"$work/ocfs2.compiled"
+    return
+  fi
+  if shows_host_error "$log" || ! grep -q '\*\*\* .*fs/ocfs2' "$log"; then die_after_build_failure "$log" 'compiling failed'; fi
+  error=$(first_log_error "$log")
+  notice "warning: OCFS2 does not compile in this source, so its cases are skipped; use --stack dlm --fs gfs2: ${error#"$src/"} (log $log)"
+  sed -i 's/^CONFIG_OCFS2_FS=m$/# CONFIG_OCFS2_FS is not set/' "$obj/.config"
+  complete_config
 }
 
 # Turns OCFS2 off in $obj/.config if it may be omitted and does not compile. Exits if no file system is left.
 select_file_systems() {
-  local log=$work/log/ocfs2.log error
-  if is_module OCFS2_FS && may_omit_ocfs2 && ! kernel_make fs/ocfs2/ >"$log" 2>&1; then
-    if shows_host_error "$log" || ! grep -q '\*\*\* .*fs/ocfs2' "$log"; then die_after_build_failure "$log" 'compiling failed'; fi
-    error=$(first_log_error "$log")
-    notice "warning: OCFS2 does not compile in this source, so its cases are skipped; use --stack dlm --fs gfs2: ${error#"$src/"} (log $log)"
-    sed -i 's/^CONFIG_OCFS2_FS=m$/# CONFIG_OCFS2_FS is not set/' "$obj/.config"
-    complete_config
-  fi
+  # Once OCFS2 has compiled in this work directory, an error comes from the user's change.
+  if [[ ! -f $work/ocfs2.compiled ]] && is_module OCFS2_FS && may_omit_ocfs2; then omit_ocfs2_unless_it_compiles; fi
   [[ -n $(list_file_system_modules) ]] ||
     die 4 "$source_path: neither CONFIG_OCFS2_FS=m nor CONFIG_GFS2_FS=m takes effect: use a source with one of these file systems"
 }

@@ -7,6 +7,11 @@ list_probe_sources() {
   find "$here/probe" -type f | LC_ALL=C sort
 }
 
+# A change that breaks the module must not turn into skipped cases. A tree that the user has built has no patches[].
+is_probe_required() {
+  [[ $source_kind == debian || -n ${O2LAB_CI:-} ]] || { [[ -v patches ]] && user_patches_touch fs/ocfs2/cluster/; }
+}
+
 # probe_build MAKE...: builds $work/probe/o2probe.ko. MAKE is the command that runs the kernel's make for this flavour. Only a
 # few cases need the module, so a user's kernel may lack it.
 probe_build() { # MAKE...
@@ -17,9 +22,9 @@ probe_build() { # MAKE...
   mkdir -p "$work/probe"
   while IFS= read -r file; do cp "$file" "$work/probe/"; done < <(list_probe_sources)
   if "$@" M="$work/probe" W=1 modules </dev/null >"$log" 2>&1; then return; fi
-  if [[ $source_kind == debian ]] || shows_host_error "$log"; then die_after_build_failure "$log" 'building the probe module failed'; fi
+  if is_probe_required || shows_host_error "$log"; then die_after_build_failure "$log" 'building the probe module failed'; fi
   rm -rf "$work/probe"
-  notice "the test module o2probe does not compile for this tree, so its cases are skipped: $(first_log_error "$log")"
+  notice "warning: the test module o2probe does not compile for this tree, so its cases are skipped: $(first_log_error "$log")"
 }
 
 # probe_install: installs the stripped module into MODS/lib/modules, which becomes the modules image, and the module with symbols

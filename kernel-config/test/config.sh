@@ -10,6 +10,9 @@ test_unmet_option() {
   run KERNEL_SRC="$tree"
   expect_code 0
   expect_output 'CONFIG_GONE=y was requested, but the configuration has n; the build continues'
+  echo CONFIG_GONE=y >"$repo/kernel-config/fragments/mine.config"
+  run KERNEL=mine KERNEL_SRC="$tree"
+  expect_code 4
   run_with_debian_version 6.1.1-1
   expect_code 4
   echo CONFIG_GONE=y >>"$repo/kernel-config/custom/required.config"
