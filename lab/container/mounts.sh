@@ -19,37 +19,45 @@ mount_point_of() {
   if [[ -e $point ]]; then printf '%s\n' "$point"; fi
 }
 
-# list_mount_points PATH...: a symbolic link needs both its own place and its target.
-list_mount_points() {
-  local path
-  for path; do
-    mount_point_of "$(realpath -ms -- "$path")"
-    mount_point_of "$(realpath -m -- "$path")"
+# list_host_paths PATH...: prints the existing part of each path that can be mounted. A symbolic link needs both its own place and
+# its target.
+list_host_paths() {
+  local given path
+  for given; do
+    for path in "$(realpath -ms -- "$given")" "$(realpath -m -- "$given")"; do
+      [[ -n $(mount_point_of "$path") ]] || continue
+      while [[ $path == /*/* && ! -e $path ]]; do path=${path%/*}; done
+      printf '%s\n' "$path"
+    done
   done
 }
 
-# list_mount_points_in TEXT...: finds the paths in texts such as KERNEL=~/linux, a.rpm,b.rpm or '--results /srv/new'.
-list_mount_points_in() {
+# list_host_paths_in TEXT...: finds the paths in texts such as KERNEL=~/linux, a.rpm,b.rpm or '--results /srv/new'.
+list_host_paths_in() {
   local text word words
   for text; do
     IFS=$' \t\n,=#"\'' read -rd '' -a words <<<"$text" || true
     for word in "$text" "${text#*=}" "${words[@]}"; do
       word=${word#file://}
       word=${word/#\~\//$HOME/}
-      if [[ $word == /* || $word == ../* || -e $word ]]; then list_mount_points "$word"; fi
+      if [[ $word == /* || $word == ../* || -e $word ]]; then list_host_paths "$word"; fi
     done
   done
 }
 
-# list_mount_points_of_command ARGUMENT...: ignores commands for the nodes, whose paths are not on the host.
-list_mount_points_of_command() {
+# list_host_paths_of_command ARGUMENT...: ignores commands for the nodes, whose paths are not on the host.
+list_host_paths_of_command() {
   local argument
   if [[ $1 == exec || $1 == ssh ]]; then return; fi
   for argument in "${@:2}"; do
     if [[ $argument == -- ]]; then return; fi
-    list_mount_points_in "$argument"
+    list_host_paths_in "$argument"
   done
 }
 
-# Reads paths, and prints "INODE PATH" for those that exist. A mount does not follow a file that has been replaced.
-with_inodes() { sort -u | xargs -rd '\n' stat -L -c '%i %n' -- 2>/dev/null || true; }
+# stat_paths FORMAT [COMMAND_PREFIX...]: reads paths, and prints FORMAT for those that exist.
+stat_paths() {
+  local paths
+  mapfile -t paths < <(sort -u)
+  "${@:2}" stat -L -c "$1" -- "${paths[@]}" 2>/dev/null || true
+}

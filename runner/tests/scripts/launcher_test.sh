@@ -15,14 +15,16 @@ cd "${0%/*}"
 printf '%s\n' "$*" >>calls
 case "$*" in
   inspect*) cat running ;;
-  run*) echo "true ${*: -1}" >running ;;
+  run*) echo "true ${*: -1}" >running && grep -oP -- '--volume \K[^:]+' <<<"$*" >volumes ;;
+  *' stat -L '*) "${@:5}" | grep -f <(sed 's/^/ /' volumes) | sed "\\, $PWD/disk,s/^/1/" ;;
+  *' make nested') "$LAUNCHER" list /media ;;
   rm*) rm -f running ;;
   *pgrep*) cat processes ;;
   *' make none') exit 7 ;;
 esac
 SCRIPT
 launcher=$repository/lab/container/o2lab
-mkdir "$tmp"/{home,more}
+mkdir "$tmp"/{home,disk,linux}
 echo 2 >"$tmp/processes"
 
 launch() { # [VARIABLE=VALUE…] COMMAND…: sets code
@@ -52,13 +54,36 @@ check 'exactly the variables of the manual are passed on' \
 
 launch KERNEL_CONFIG=/usr/src/report.config "$launcher" list
 check 'an idle container restarts for the path in a variable' was_mounted /usr/src
-launch O2LAB_MOUNT="$tmp/more" "$launcher" list
-check 'O2LAB_MOUNT applies to a running container' was_mounted "$tmp/more"
+check 'the restart is announced' grep -q 'restarting.*discards' "$tmp/out"
+launch O2LAB_MOUNT=/usr/share "$launcher" list
+check 'O2LAB_MOUNT applies to a running container' was_mounted /usr/share
 check 'earlier mounts stay' was_mounted /usr/src
 launch O2LAB_MOUNT="$tmp/absent" "$launcher" list
 check 'a wrong O2LAB_MOUNT is refused' grep -q 'absent: no such' "$tmp/out"
 
+# The fake engine reports another device for this directory.
+launch "$launcher" list "$tmp/disk/new"
+check 'a disk below a mounted directory causes a restart' was_mounted /tmp
+launch LAUNCHER="$launcher" "$launcher" make nested
+check 'a command that has no process yet prevents a restart' grep -q '/media is not in the container' "$tmp/out"
+
+touch linux/Makefile
+for target in clean distclean; do
+  launch env -C linux "$launcher" make "$target"
+  check "$target is refused beside another Makefile" test "$code" = 3 -a ! -s "$tmp/calls"
+done
+launch env -C linux "$launcher" make smoke
+check 'make names its directory' grep -qxF "o2lab: make works in $repository" "$tmp/out"
+
+mkdir -p copy/lab/make
+cp -r "$repository/lab/container" copy/lab
+touch copy/Makefile copy/lab/make/install-packages.sh
+launch copy/lab/container/o2lab make
+check 'a missing table of variables is an error' grep -q 'variables.md: cannot read' "$tmp/out"
+
 echo 9 >"$tmp/processes"
+launch XDG_STATE_HOME="$tmp/other" "$launcher" down
+check 'a busy container needs no record of its mounts' test "$code" = 0
 launch "$launcher" make smoke KERNEL=/media/linux
 check 'a busy container keeps its labs' was_not_restarted
 check 'the refusal names the remedy' grep -q '/media is not in the container.*o2lab stop' "$tmp/out"
@@ -67,7 +92,7 @@ check 'a path on a node needs no mount' test "$code" = 0
 
 ln -s /srv "$tmp/a link"
 for text in /srv/new --kernel=/srv/a a.rpm,/srv/b.rpm 'ARGS=--results /srv/new' 'KERNEL=a link' file:///srv/linux#next; do
-  check "a path is found in $text" grep -qx /srv <(list_mount_points_in "$text")
+  check "a path is found in $text" grep -q ^/srv <(list_host_paths_in "$text")
 done
-check "the container's system is never hidden" test -z "$(list_mount_points_in / /etc/passwd CXX=/usr/bin/g++ /var /var/lib /var/lib/dpkg /lib)"
+check "the container's system is never hidden" test -z "$(list_host_paths_in / /etc/passwd CXX=/usr/bin/g++ /var /var/lib /var/lib/dpkg /lib)"
 summary
