@@ -11,8 +11,8 @@
 
 int main(void) {
   if (system("mkdir mnt && truncate -s 64M image && losetup /dev/loop0 image &&"
-             "mkfs.gfs2 -q -O -p lock_nolock -J 8 /dev/loop0 && mount -t gfs2 /dev/loop0 mnt &&"
-             "echo data >mnt/file && sync") != 0)
+             "mkfs.gfs2 -q -O -p lock_nolock -o format=1801 -J 8 /dev/loop0 &&"
+             "mount -t gfs2 /dev/loop0 mnt && echo data >mnt/file && sync") != 0)
     errx(1, "cannot create the file system");
   const int file = open("mnt/file", O_RDONLY);
   if (file < 0) err(1, "open");
