@@ -226,6 +226,7 @@ void ModelInode::sync(int node, bool data_only) {
 
 void ModelInode::sync_range(const ByteRun& run) {
   synced_data_.write(run);
+  last_writers_.write({run.offset, run.end, 0});
   for (auto& [byte, ranges] : unsynced_writes_) ranges.write({run.offset, run.end, 0});
   // Zeros may be the range that a truncation has removed.
   if (run.byte != 0) min_size_ = std::max(min_size_, run.end);

@@ -264,6 +264,14 @@ TEST(FuzzModel, WithoutOrderedDataOnlyTheClustersOfUnsyncedWritesMayBeStale) {
   EXPECT_EQ(first_symptom({{8191, 1}, {8193, kStaleByte}}), "stale-data-after-crash");
 }
 
+TEST(FuzzModel, WithoutOrderedDataASynchronousOverwriteMustSurvive) {
+  EXPECT_EQ(symptoms_of("node1 write a offset=0 length=4096 byte=1\nnode1 syncfs\n"
+                        "node1 write a offset=0 length=4096 sync=1 byte=2\npower-cut",
+                        Op::check, set_contents({{4096, 1}}), "ocfs2 cluster=4096 options=data=writeback")
+                .at(0),
+            "wrong-data-after-crash");
+}
+
 TEST(FuzzModel, WithoutOrderedDataTheGapBeforeASynchronousWriteMayBeStale) {
   const auto first_symptom = [](const std::string& before, const std::string& after, int64_t intact) {
     return symptoms_of("node1 write a offset=0 length=100 byte=1\nnode1 fsync a\n" + before +
