@@ -109,11 +109,7 @@ class MapChecker {
     for (int query = step; query < step + kQueries; ++query) {
       if (query % kQueries < 2) check_seek(reader, query % kQueries == 0);
       if (query % kQueries == 2) check_fiemap(reader, 0, kClusters * kCluster);
-      if (query % kQueries != 3) continue;
-      if (query == step && file_.bytes.size() > old_size &&
-          volume_.avoids("sendfile-ends-early", fmt::format("sendfile as the first call of step {}", step)))
-        sessions_.at(reader)->run("stat");
-      send_file(reader, step);
+      if (query % kQueries == 3) send_file(reader, step, query == step ? old_size : file_.bytes.size());
     }
     if (!file_.is_inline) {
       const size_t offset = below(kClusters * kCluster / 2);
@@ -250,9 +246,12 @@ class MapChecker {
     return seen == bytes;
   }
 
-  void send_file(int node, int step) {
+  void send_file(int node, int step, size_t cached_size) {
     // The length is given, because xfs_io would otherwise call fstat().
     const size_t offset = below(2) * below(file_.bytes.size());
+    if (offset >= cached_size &&
+        volume_.avoids("sendfile-ends-early", fmt::format("sendfile past the cached size in step {}", step)))
+      sessions_.at(node)->run("stat");
     sessions_.at(node)->run(fmt::format("open -f /tmp/sent-{:02}\nsendfile -f 0 {} {}\nclose", step, offset,
                                         kClusters * kCluster));
     sent_[node] += file_.runs_from(offset);

@@ -32,9 +32,8 @@ void sync_each_change(ProgramVolume& volume, bool data_only) {
         "punch a offset=4096 length=4096", "truncate a size=20500",
         "reflink b source=a\nnode1 syncfs\nnode1 mmap-write a length=100 byte=11",
         "clone-range a source=b length=4096"}) {
-    const bool changes_only_extents = contains(change, "direct-write") || contains(change, "reflink");
     const bool needs_syncfs =
-        changes_only_extents &&
+        contains(change, "direct-write") &&
         volume.avoids("fdatasync-loses-direct-write", fmt::format("{} after {}", name, first_line(change)));
     add_power_cut_after(volume, change, needs_syncfs ? "node1 syncfs\n" : sync);
   }
@@ -100,9 +99,6 @@ void hand_over_in_each_way(ProgramVolume& volume, int stride) {
       // write always goes into a hole.
       volume.add("node{0} punch a offset=16384 length=8192\nnode{0} read a length=65536", taker);
       volume.add("node{} {} byte={}", giver, change, 2 + row);
-      if (contains(change, "append") && contains(access, "mmap") &&
-          volume.avoids("mapping-ends-early", fmt::format("mmap-read after {}", change)))
-        volume.add("node{} stat a by-descriptor=1", taker);
       volume.add("node{0} {1}\nnode{0} read a length=65536", taker, access);
     }
     // With coherency=buffered, a direct write need not change the mtime.
