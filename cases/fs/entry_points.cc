@@ -66,7 +66,7 @@ LAB_CASE(
 LAB_CASE(
     EntryPoints, CallsBesideKnownBugsWork, OnFileSystem("ocfs2"), ForFuzzing(), Nightly(),
     Guards("the calls that are nearest to a known bug work, and the bug damages no more than is known")) {
-  run_scripts(lab, {"neighbours-data", "neighbours-inodes", "neighbours-faults"});
+  run_scripts(lab, {"neighbours-data", "neighbours-ends", "neighbours-inodes", "neighbours-faults"});
 }
 
 }  // namespace entry_point_cases
