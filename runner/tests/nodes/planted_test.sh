@@ -109,7 +109,7 @@ html_report_contains() {
 }
 
 record_findings() { # DEFECT VERDICT_FILE
-  jq -c '{suite, name, verdict, failure_class, flavour, messages: .messages[:10], kernel_reports: .kernel_reports[:3]}' "$2" |
+  jq -c '{suite, name, verdict, failure_class, messages: .messages[:10], kernel_reports: .kernel_reports[:3]}' "$2" |
     sed "s|$tmp/||g; s|$repository/||g" >"$repository/runner/testdata/planted/$1.json"
 }
 
