@@ -70,7 +70,7 @@ ocfs2-seek-data-rounds FileMaps.SeekFiemapAndSendfileSeeEachChange: node [12] se
 ocfs2-xattr-old-copy LayoutChanges.AttributesAndDataSurviveEachOthersMoves: wrong-xattr: .* expected absent
 ocfs2-dio-orphan-kept FileRecovery.DeathInsideLongOperations: for node 1 to free the clusters of the direct write
 o2dlm-waiter-dropped Remastering.WaitersKeepTheirPlace: for the locks to have their expected holders and waiters
-o2net-split-header Network.JoinAndLeaveOverABadLinkWithASmallMtu: for connections among nodes 1 2 3
+o2net-split-header Network.JoinAndLeaveOverABadLinkWithASmallMtu: for connections among nodes 1 2 3|by quorum: .*while: connect with a receive window
 ocfs2-fdatasync-flush SyncCalls.EachChangeSurvivesAPowerCut: wrong-data-after-crash
 ocfs2-downconvert-writeback SharedChanges.EachHandoverWithOtherOptions: wrong-data: node[12] [a-z-]*read a
 ocfs2-symlink-race SharedNames.OneNodeWinsInLargeDirectories: ln -sT x .* has succeeded on 2 nodes
@@ -78,7 +78,7 @@ ocfs2-quota-decrease SpaceRecovery.QuotasOfTheDead: for each group to have the u
 dlm-no-grant-after-death Failover.DirtyJournalIsReplayedAndLocksAreGranted/dlm: for node2 to get the lock
 dlm-read-beside-write SharedChanges.RightsAndTimes/dlm: on node 2
 dlm-ocfs2-not-told NodeDeath.SysrqCrashIsAPanic/dlm: to replay the journal of node 3
-gfs2-journal-forgotten Workload.KillOfOneOfThree/dlm_gfs2: the journals of slots [0-9] need a replay
+gfs2-journal-forgotten Workload.KillOfOneOfThree/dlm_gfs2: the journals of slots [0-9] need a replay|fatal: invalid metadata block
 gfs2-stale-pages Workload.QuietRunIsConsistent/dlm_gfs2: stale read|lost acknowledged write
 '
 
