@@ -212,6 +212,7 @@ void ModelInode::sync(int node, bool data_only) {
     unsynced_writes_.clear();
     last_writers_ = {};
     unsynced_gaps_ = {};
+    synced_ranges_ = {};
     min_size_ = max_size_ = size();
   }
   for (const ByteRun& range : last_writers_.read(0, last_writers_.size()))
@@ -227,6 +228,7 @@ void ModelInode::sync(int node, bool data_only) {
 void ModelInode::sync_range(const ByteRun& run) {
   synced_data_.write(run);
   last_writers_.write({run.offset, run.end, 0});
+  synced_ranges_.write({run.offset, run.end, 1});
   for (auto& [byte, ranges] : unsynced_writes_) ranges.write({run.offset, run.end, 0});
   // Zeros may be the range that a truncation has removed.
   if (run.byte != 0) min_size_ = std::max(min_size_, run.end);
@@ -266,10 +268,17 @@ void ModelInode::inherit_time_setters(const ModelInode& earlier) {
 }
 
 std::vector<ByteRun> ModelInode::runs_in_synced_units(const std::vector<ByteRun>& runs, int64_t unit) const {
-  FileContents changed = unsynced_gaps_;
+  FileContents changed;
   const auto mark = [&](int64_t offset, int64_t end) {
     changed.write({offset / unit * unit, (end + unit - 1) / unit * unit, 1});
   };
+  const std::vector<ByteRun> synced = synced_ranges_.read(0, synced_ranges_.size());
+  for (const ByteRun& range : synced)
+    if (range.byte != 0) mark(range.offset, range.end);
+  for (const ByteRun& range : synced)
+    if (range.byte != 0) changed.write({range.offset, range.end, 0});
+  for (const ByteRun& gap : unsynced_gaps_.read(0, unsynced_gaps_.size()))
+    if (gap.byte != 0) changed.write(gap);
   for (const ByteRun& range : last_writers_.read(0, last_writers_.size()))
     if (range.byte != 0) mark(range.offset, range.end);
   if (min_size_ < max_size_) mark(min_size_, max_size_);

@@ -130,6 +130,8 @@ class ModelInode {
   /// The ranges that an extension has skipped since the last sync, as runs of 1. A file system may have to
   /// write zeros there, which a synchronous write further on does not sync.
   FileContents unsynced_gaps_;
+  /// Nonzero where only a range was synced. The zeros in the rest of a new cluster may not be on the disk.
+  FileContents synced_ranges_;
   int64_t min_size_ = 0, max_size_ = 0;
   std::set<int64_t> unsynced_xattrs_;
   bool has_unsynced_permissions_ = false;

@@ -272,6 +272,14 @@ TEST(FuzzModel, WithoutOrderedDataASynchronousOverwriteMustSurvive) {
             "wrong-data-after-crash");
 }
 
+TEST(FuzzModel, WithoutOrderedDataTheRestOfTheClusterOfASynchronousWriteMayBeStale) {
+  EXPECT_THAT(symptoms_of("node1 truncate a size=8192\nnode1 syncfs\n"
+                          "node1 write a offset=0 length=4096 sync=1 byte=2\npower-cut",
+                          Op::check, set_contents({{4096, 2}, {4096, kStaleByte}}),
+                          "ocfs2 cluster=8192 options=data=writeback"),
+              testing::Each(testing::Not(testing::EndsWith("-after-crash"))));
+}
+
 TEST(FuzzModel, WithoutOrderedDataTheGapBeforeASynchronousWriteMayBeStale) {
   const auto first_symptom = [](const std::string& before, const std::string& after, int64_t intact) {
     return symptoms_of("node1 write a offset=0 length=100 byte=1\nnode1 fsync a\n" + before +
