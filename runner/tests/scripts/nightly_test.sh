@@ -173,7 +173,7 @@ nightly 'a grown cost fails' 1 '^costs: A.One: new: twice the writes' --dir "$tm
 echo '{}' >"$fake/costs"
 nightly 'a cost that was not measured fails' 1 '^costs: A.One: new: no cost was compared' --dir "$tmp/costs" A.One
 
-lab nightly --dir "$tmp/release" --table "$repository/lab/nightly/release" nothing 2>"$tmp/out" || true
+limit=120 lab nightly --dir "$tmp/release" --table "$repository/lab/nightly/release" nothing 2>"$tmp/out" || true
 check 'every row of the release check lists its items' grep -q 'nothing: matches no case.* of standard sweep xfstests lockdep mixed costs$' "$tmp/out"
 
 echo 'sweep | sweep | stock | |' >"$tmp/table"
