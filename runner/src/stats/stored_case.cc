@@ -67,7 +67,10 @@ void adopt_kernel_names(std::vector<StoredCase>& earlier, const std::vector<Stor
       std::erase_if(candidates, [&](const std::string& name) {
         return in_run.contains(name) || KernelRef(name).variant() != KernelRef(one.flavour).variant();
       });
-    if (candidates.size() != 1) continue;
+    // Another variant of the same kernel is a change of the configuration.
+    if (candidates.size() != 1 ||
+        KernelRef(*candidates.begin()).base().name() == KernelRef(one.flavour).base().name())
+      continue;
     successors.emplace(one.flavour, *candidates.begin());
     one.flavour = *candidates.begin();
   }

@@ -32,6 +32,7 @@ TEST(KernelUnderTest, KeepsItsHistoryUnderANewName) {
 }
 
 TEST(KernelUnderTest, DoesNotInheritTheResultsOfItsReference) {
+  EXPECT_EQ(adopted("A:stock", "A:stock@none"), "A:stock");
   EXPECT_EQ(adopted("A:tree-1 A:tree-1@none", "A:tree-2 A:tree-2@none"), "A:tree-2 A:tree-2@none");
   EXPECT_EQ(adopted("A:tree-1 A:debian", "A:tree-2 A:debian"), "A:tree-2 A:debian");
   EXPECT_EQ(adopted("A:lab A:debian", "A:lab"), "A:lab A:debian");

@@ -79,7 +79,7 @@ mkdir -p copy/lab/make
 cp -r "$repository/lab/container" copy/lab
 touch copy/Makefile copy/lab/make/install-packages.sh
 launch copy/lab/container/o2lab make
-check 'a missing table of variables is an error' grep -q 'variables.md: cannot read' "$tmp/out"
+check 'a missing table of variables is an error' grep -q 'lab/docs/variables.md: cannot read' "$tmp/out"
 
 echo 9 >"$tmp/processes"
 launch XDG_STATE_HOME="$tmp/other" "$launcher" down

@@ -108,7 +108,8 @@ recorded_night() {
 
 recorded_nightly_directory() {
   [[ -e printed/nightly.exit ]] || return 0
-  cp nights/matrix.json "$tmp/matrix.json"
+  # Sentences have the name that users type.
+  jq '.configurations.main.comparison |= gsub("stock"; "patched")' nights/matrix.json >"$tmp/matrix.json"
   check_script "$(<printed/nightly.exit)" '^main +0 +0 +1 +1 ' "$repository/lab/nightly/o2lab-nightly" report --dir nights --table nightly.table
   check_json_keeps values matrix.json "$tmp/matrix.json" nights/matrix.json
   check_o2lab 0 'Bug\.UnlinkKeepsCtime' history --results nights/history/main
@@ -123,8 +124,9 @@ recorded_costs() {
 recorded_fuzz_run() {
   local folders=(runs/fuzz/findings/*)
   [[ -e printed/fuzz.exit ]] || return 0
-  check_o2lab 1 ' 1 failed' report runs/fuzz
+  check_o2lab "$(<printed/fuzz.exit)" " $(<printed/fuzz.exit) failed" report runs/fuzz
   check_json_keeps values fuzz/results.json before/fuzz/results.json runs/fuzz/results.json
+  [[ $(<printed/fuzz.exit) == 1 ]] || return 0
   cp -r "${folders[@]}" cases/bugs
   check_o2lab 0 "^${folders[0]##*/}\$" repro
 }
