@@ -93,7 +93,7 @@ LAB_CASE(
         "a held message arrives only when it is released, and a write at which its node dies never reaches the disk")) {
   Node &survivor = lab.node(1), &victim = lab.node(2);
   survivor.sh("echo a >/mnt/file");
-  const TriggeredFault held = lab.hold_at(before_message("CREATE_LOCK").from(2));
+  const TriggeredFault held = lab.hold_at(before_message(lab.has_o2cb() ? "CREATE_LOCK" : "REQUEST").from(2));
   const auto reader = victim.start("cat /mnt/file");
   EXPECT_EQ(held.wait(30s), 2);
   lab.let_pass("the message is held", 2s);
