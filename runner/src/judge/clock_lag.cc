@@ -126,6 +126,16 @@ bool has_definite_kernel_bug_report(const CaseResult& result) {
                      });
 }
 
+bool had_failed_before(const CaseResult& result, const Finding& host_failure) {
+  // A node may notice the death of its disk's server before the runner does.
+  constexpr Duration kMaxDetectionDelay = 5s;
+  return host_failure.at && std::ranges::any_of(result.messages, [&](const Finding& one) {
+           // The time of an audit's finding is the start of the audits.
+           return one.failure != FailureClass::none && one.kind != FindingKind::audit && one.at &&
+                  *one.at + kMaxDetectionDelay < *host_failure.at;
+         });
+}
+
 Duration HostLag::between(TimePoint from, TimePoint to) const {
   std::vector<LagPeriod> sorted = periods;
   std::ranges::sort(sorted, {}, &LagPeriod::from);

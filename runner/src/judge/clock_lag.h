@@ -45,5 +45,7 @@ bool has_lasting_lockup(const CaseResult& result);
 
 /// Returns true if the case was failed by a kernel report that neither slow nodes nor a lost disk can cause.
 bool has_definite_kernel_bug_report(const CaseResult& result);
+/// True if a finding of the case is too early to be a consequence of `host_failure`.
+bool had_failed_before(const CaseResult& result, const Finding& host_failure);
 
 }  // namespace o2lab

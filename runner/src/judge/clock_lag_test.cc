@@ -39,6 +39,13 @@ bool is_retried(const CaseResult& result, const HostLag& lag) {
   return !clock_lag_reason(result, parse_clock_speed("auto"), lag).empty();
 }
 
+TEST(HostFailure, ExplainsNoEarlierFinding) {
+  const CaseResult result =
+      failed_with({{.text = "wrong data", .at = kFailedAt, .failure = FailureClass::expectation}});
+  EXPECT_TRUE(had_failed_before(result, {.text = "nbdkit died", .at = kFailedAt + 20s}));
+  EXPECT_FALSE(had_failed_before(result, {.text = "nbdkit died", .at = kFailedAt + 1s}));
+}
+
 /// The fence is due after 14 to 18 s.
 CaseResult fence_after(std::optional<Duration> time) {
   FenceOracle oracle;

@@ -380,16 +380,19 @@ void CaseAttempt::decide_verdict(const CaseSpec& spec, const fs::path& case_dir,
     // A failure of libvirt or nbdkit makes the result an infrastructure error, unless the kernel has reported
     // a fault that a lost disk or node cannot cause.
     const bool lab_is_to_blame =
-        (infra_failure || !lab_.unusable_reason().empty()) && !has_definite_kernel_bug_report(result);
+        ((infra_failure && !had_failed_before(result, *infra_failure)) || !lab_.unusable_reason().empty()) &&
+        !has_definite_kernel_bug_report(result);
+    was_host_at_fault_ = lab_is_to_blame;
     if (infra_failure)
       result.messages.insert(lab_is_to_blame ? result.messages.begin() : result.messages.end(),
                              *infra_failure);
     if (lab_is_to_blame) result.failure = FailureClass::infra;
   }
   const auto starts_body = [](const Event& event) { return event.is(event_type::kCaseBodyStarted); };
-  if (has_setup_of_user(spec, context.topology) &&
-      lab_.events().since(first_event_position_, starts_body).empty())
-    reclassify_as_setup_failure(result);
+  if (lab_.events().since(first_event_position_, starts_body).empty()) {
+    was_host_at_fault_ = result.failure == FailureClass::infra;
+    if (has_setup_of_user(spec, context.topology)) reclassify_as_setup_failure(result);
+  }
   result.verdict = verdict_of(record, result.failure);
   if (result.verdict == Verdict::pass && !skip_reason.empty()) {
     result.verdict = Verdict::skip;

@@ -30,6 +30,9 @@ class CaseAttempt {
   /// Returns the position of the attempt's first event in the event log.
   size_t first_event() const { return first_event_position_; }
   HostLag clock_lag() const;
+  /// True if the attempt failed because a program on the host did, or because the lab could not start the
+  /// nodes.
+  bool was_host_at_fault() const { return was_host_at_fault_; }
 
  private:
   /// Discards the node deaths, kernel reports and findings recorded so far. Everything from now on counts for
@@ -66,6 +69,7 @@ class CaseAttempt {
   CaseBundle& bundle_;
   ClusterSource& cluster_source_;
   size_t first_event_position_ = 0;
+  bool was_host_at_fault_ = false;
   std::string missing_o2cb_events_;  ///< for the audits that run after the cluster has ended
   Duration initial_cpu_time_{};      ///< the CPU time of the nodes when the attempt started
   std::mutex failure_state_mutex_;   ///< needed because the case body may use several threads

@@ -169,6 +169,7 @@ CaseResult Worker::run_attempt(const RegisteredCase& test_case, const Trial& tri
       attempt.run(test_case, case_dir, lab_.options().seed + trial.repetition, replayed, known_bugs);
   first_event_position_ = attempt.first_event();
   clock_lag_ = attempt.clock_lag();
+  was_host_at_fault_ = attempt.was_host_at_fault();
   if (lab_.accel() == Accel::kvm) result.add_metric(kUsedKvmMetric, 1);
   if (!trial.as.empty()) result.name = trial.as;
   if (modules_to_swap_in_) result.kernel_description = describe(*known_bugs.kernel_for_steps);
@@ -247,8 +248,7 @@ std::string Worker::reason_to_retry(const CaseResult& result, bool first) {
     return doubt;
   }
   // A set-up that times out may have met a hang of the kernel.
-  return first && result.failure == FailureClass::infra && !is_setup_failure(result) &&
-                 !has_lasting_lockup(result)
+  return first && was_host_at_fault_ && !is_setup_failure(result) && !has_lasting_lockup(result)
              ? result.reason()
              : "";
 }

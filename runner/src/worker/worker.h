@@ -69,6 +69,7 @@ class Worker {
   std::optional<ModulePrefix> modules_to_swap_in_;  ///< modules to swap in; empty: the kernel's own
   size_t first_event_position_ = 0;                 ///< position of the last attempt's first event
   HostLag clock_lag_;                               ///< of the last attempt
+  bool was_host_at_fault_ = false;                  ///< in the last attempt
   ClockSpeed next_clock_speed_;                     ///< the clock speed for the next attempt
 };
 
