@@ -11,6 +11,9 @@
 
 namespace o2lab {
 
+/// Precedes the lines of the orphans in a finding of the audit deleted_files_gone.
+inline constexpr const char* kOrphansHeading = "deleted files keep their space: ";
+
 /// Identifies a finding across runs. Times, addresses, the step during which it happened and (except for
 /// a death) the node are not part of it.
 struct FindingId {

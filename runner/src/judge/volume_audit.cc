@@ -7,6 +7,7 @@
 #include "cluster/volume_disks.h"
 #include "judge/audit.h"
 #include "judge/audits.h"
+#include "judge/finding_id.h"
 #include "judge/image_baseline.h"
 #include "judge/sbd_record.h"
 #include "stack/file_systems.h"
@@ -126,8 +127,7 @@ void audit_deleted_files(AuditContext& context, AuditResult& result) {
       notes += fmt::format("; volume {} has only the deleted files of its image", volume);
     } else {
       ++judged;
-      if (!faults.orphans.empty())
-        result.findings.push_back("deleted files keep their space: " + faults.orphans);
+      if (!faults.orphans.empty()) result.findings.push_back(kOrphansHeading + faults.orphans);
     }
   }
   result.looked_at =
