@@ -231,7 +231,9 @@ void ModelInode::sync_range(const ByteRun& run) {
   synced_ranges_.write({run.offset, run.end, 1});
   for (auto& [byte, ranges] : unsynced_writes_) ranges.write({run.offset, run.end, 0});
   // Zeros may be the range that a truncation has removed.
-  if (run.byte != 0) min_size_ = std::max(min_size_, run.end);
+  if (run.byte == 0) return;
+  min_size_ = std::max(min_size_, run.end);
+  unsynced_gaps_.write({run.offset, run.end, 0});
 }
 
 std::optional<FuzzFinding> ModelInode::read_mismatch(const ObservedData& seen, int64_t length) const {

@@ -272,6 +272,14 @@ TEST(FuzzModel, WithoutOrderedDataASynchronousOverwriteMustSurvive) {
             "wrong-data-after-crash");
 }
 
+TEST(FuzzModel, WithoutOrderedDataASynchronousWriteIntoAGapMustSurvive) {
+  EXPECT_EQ(
+      symptoms_of("node1 truncate a size=8192\nnode1 write a offset=0 length=4096 sync=1 byte=2\npower-cut",
+                  Op::check, set_contents({{8192, kStaleByte}}), "ocfs2 cluster=4096 options=data=writeback")
+          .at(0),
+      "stale-data-after-crash");
+}
+
 TEST(FuzzModel, WithoutOrderedDataTheRestOfTheClusterOfASynchronousWriteMayBeStale) {
   EXPECT_THAT(symptoms_of("node1 truncate a size=8192\nnode1 syncfs\n"
                           "node1 write a offset=0 length=4096 sync=1 byte=2\npower-cut",
