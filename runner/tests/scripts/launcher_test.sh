@@ -90,6 +90,15 @@ check 'the refusal names the remedy' grep -q '/media is not in the container.*o2
 launch "$launcher" exec node1 ls /media
 check 'a path on a node needs no mount' test "$code" = 0
 
+echo true older-image >"$tmp/running"
+launch "$launcher" make smoke
+check 'a busy container of an older image is not replaced' grep -q 'has an older image, but is busy' "$tmp/out"
+launch "$launcher" down
+check 'its labs can still be stopped' grep -q '^exec .*o2lab down$' "$tmp/calls"
+echo 2 >"$tmp/processes"
+launch "$launcher" make smoke
+check 'it is replaced once it is idle' grep -q '^run ' "$tmp/calls"
+
 ln -s /srv "$tmp/a link"
 for text in /srv/new --kernel=/srv/a a.rpm,/srv/b.rpm 'ARGS=--results /srv/new' 'KERNEL=a link' file:///srv/linux#next; do
   check "a path is found in $text" grep -q ^/srv <(list_host_paths_in "$text")
