@@ -44,15 +44,6 @@ Day read_required_date(const toml::table& table, const char* key, const std::str
   return Day{std::chrono::year(date->year), std::chrono::month(date->month), std::chrono::day(date->day)};
 }
 
-void mark_case_failed(CaseResult& result, const std::string& text) {
-  if (result.verdict == Verdict::pass) {
-    result.unexpected_pass = true;
-    result.verdict = Verdict::fail;
-    result.failure = FailureClass::expectation;
-  }
-  result.messages.insert(result.messages.begin(), {text, "", 0});
-}
-
 std::vector<Symptom> symptoms_of(const std::vector<BugMatch>& matches) {
   std::vector<Symptom> out;
   for (const BugMatch& match : matches) out.push_back(match.symptom);
@@ -77,6 +68,15 @@ void judge_passed_reproducer(const KernelBugs& bugs, CaseResult& result) {
 }
 
 }  // namespace
+
+void mark_case_failed(CaseResult& result, const std::string& text) {
+  if (result.verdict == Verdict::pass) {
+    result.unexpected_pass = true;
+    result.verdict = Verdict::fail;
+    result.failure = FailureClass::expectation;
+  }
+  result.messages.insert(result.messages.begin(), {text, "", 0});
+}
 
 ExpectedFailures::Day today() {
   return Day{std::chrono::floor<std::chrono::days>(std::chrono::system_clock::now())};

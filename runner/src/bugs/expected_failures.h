@@ -94,4 +94,7 @@ class ExpectedFailures {
 /// The current date in UTC.
 ExpectedFailures::Day today();
 
+/// Makes `text` the first message of `result`, and turns a pass into an unexpected pass.
+void mark_case_failed(CaseResult& result, const std::string& text);
+
 }  // namespace o2lab

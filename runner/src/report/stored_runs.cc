@@ -32,7 +32,7 @@ std::string not_comparable_reason(const fs::path& run_dir) {
   std::error_code error;
   for (const char* name : {"matrix.json", "against.json", "bisect.json", "try.json"})
     if (fs::exists(run_dir / name, error)) return "the run tested its cases on several kernels";
-  if (fs::exists(run_dir / "omissions.txt", error))
+  if (fs::exists(run_dir / kOmissionsFileName, error))
     return "the run provoked known bugs to verify omitted steps";
   if (fs::exists(run_dir / kInteractiveLabDirName, error)) return "the run was an interactive lab";
   return fs::exists(run_dir / kReproductionFileName, error)

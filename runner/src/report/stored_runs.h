@@ -11,6 +11,9 @@
 
 namespace o2lab {
 
+/// Written by `run --known-bugs verify`.
+inline constexpr const char* kOmissionsFileName = "omissions.txt";
+
 /// The file that marks a run as an attempt of `o2lab repro` or `o2lab bisect` to reproduce a failure. The
 /// file names the case or bug.
 constexpr const char* kReproductionFileName = "reproduction.json";

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "base/strings.h"
+#include "report/stored_runs.h"
 #include "run/worker_pool.h"
 
 namespace o2lab {
@@ -78,11 +79,7 @@ void OmissionStrategy::judge_restored_step(const Trial& trial, CaseResult& resul
     again.is_independent = true;
   } else {
     ++passing_steps_;
-    result.verdict = Verdict::fail;
-    result.failure = FailureClass::expectation;
-    result.unexpected_pass = true;
-    result.messages.insert(result.messages.begin(),
-                           {"omitted, but passes on this kernel: " + trial.restored_step});
+    mark_case_failed(result, "omitted, but passes on this kernel: " + trial.restored_step);
   }
 }
 
@@ -90,7 +87,7 @@ Strategy::Conclusion OmissionStrategy::conclude(WorkerPool& pool) {
   const int untested = omitted_steps_ - failing_steps_ - passing_steps_;
   if (pool.result().unfinished.empty() && (untested > 0 || !queue_.empty()))
     pool.result().unfinished = "not all omitted steps have a verdict";
-  return {.files = {{"omissions.txt", outcomes_}},
+  return {.files = {{kOmissionsFileName, outcomes_}},
           .text = fmt::format("omitted steps: {} fail, {} pass, {} have no verdict\n", failing_steps_,
                               passing_steps_, untested)};
 }
