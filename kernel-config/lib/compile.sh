@@ -98,7 +98,7 @@ compile_kernel_and_modules() {
   steps=$(<"$work/log/steps")
   if [[ ! -f $work/compiled ]]; then printf '%d' "$steps" >"$work/steps.full"; fi
   : >"$work/compiled"
-  if is_module OCFS2_FS; then : >"$work/ocfs2.compiled"; fi
+  if is_module OCFS2_FS && may_omit_ocfs2; then : >"$work/ocfs2.compiled"; fi
   stage_end "$steps steps"
 }
 
