@@ -149,8 +149,9 @@ void apply_kernel_variable(Args& args, std::set<std::string> overriding_options)
   line.args.insert(std::ranges::find(line.args, "--"), {"--kernel", kernel_request().kernel});
 }
 
-std::vector<std::string> warn_of_unused_variables(const std::vector<std::string>& kernels) {
-  std::vector<std::string> warnings = kernel_request().unused_variable_warnings(repository_root(), kernels);
+std::vector<std::string> warn_of_unused_variables(const std::vector<std::string>& kernels, SeriesUse use) {
+  std::vector<std::string> warnings =
+      kernel_request().unused_variable_warnings(repository_root(), kernels, use);
   for (const std::string& warning : warnings) fmt::print(stderr, "o2lab: warning: {}\n", warning);
   return warnings;
 }

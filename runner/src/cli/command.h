@@ -12,6 +12,7 @@
 #include "base/installed.h"
 #include "base/paths.h"
 #include "cli/args.h"
+#include "kernel/kernel_request.h"
 #include "report/journal.h"
 #include "worker/run_options.h"
 
@@ -66,7 +67,8 @@ std::string kernel_of_variable(const std::string& otherwise);
 /// command line then names the kernel, for --resume and for reports.
 void apply_kernel_variable(Args& args, std::set<std::string> overriding_options = {});
 /// Prints and returns KernelRequest::unused_variable_warnings(), for RunOptions::warnings.
-std::vector<std::string> warn_of_unused_variables(const std::vector<std::string>& kernels);
+std::vector<std::string> warn_of_unused_variables(const std::vector<std::string>& kernels,
+                                                  SeriesUse use = SeriesUse::refused_for_files);
 /// Declares --kernel, and calls apply_kernel_variable().
 void add_kernel_option(Args& args, std::string& kernel);
 /// Declares -j and --jobs. The value "auto" is stored as 0.

@@ -90,10 +90,11 @@ void KernelRequest::reject_unused_config(const std::vector<std::string>& kernels
       kernel_name_for_users(kernels.front()));
 }
 
-std::vector<std::string> KernelRequest::unused_variable_warnings(
-    const fs::path& repository, const std::vector<std::string>& kernels) const {
+std::vector<std::string> KernelRequest::unused_variable_warnings(const fs::path& repository,
+                                                                 const std::vector<std::string>& kernels,
+                                                                 SeriesUse use) const {
   if (kernels.empty()) return {};
-  bool uses_source = false, uses_patches = false;
+  bool uses_source = false, uses_patches = use == SeriesUse::applied_to_any_kernel;
   for (const std::string& name : kernels) {
     const KernelRef one(name), base = one.base();
     uses_source = uses_source || base.is_flavour() || is_built_from(repository, base, source);
@@ -107,8 +108,7 @@ std::vector<std::string> KernelRequest::unused_variable_warnings(
   };
   if (has_own_source() && !uses_source)
     warn("KERNEL_SRC", source, "--kernel " + shell_line({has_source_path() ? source : "patched"}));
-  // KernelBuilder refuses patches for the user's files.
-  if (has_patches() && !uses_patches && !first.is_from_files())
+  if (has_patches() && !uses_patches && (!first.is_from_files() || use != SeriesUse::refused_for_files))
     warn("SERIES", series, options_for_patching(repository, first));
   if (!fixes.empty() && fixes != "none" && (!uses_patches || series == "none"))
     warn("FIXES", fixes, uses_patches ? "it without SERIES=none" : options_for_patching(repository, first));

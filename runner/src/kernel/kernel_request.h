@@ -10,6 +10,9 @@
 
 namespace o2lab {
 
+/// What a command does with SERIES for a kernel that is no flavour.
+enum class SeriesUse { refused_for_files, ignored_for_files, applied_to_any_kernel };
+
 /// Each field is empty if its variable is not set.
 struct KernelRequest {
   std::string kernel;  ///< KERNEL: the default of --kernel
@@ -35,7 +38,8 @@ struct KernelRequest {
   void reject_unused_config(const std::vector<std::string>& kernels) const;
   /// Returns a warning with a remedy for each variable that has no effect on any of the kernels.
   std::vector<std::string> unused_variable_warnings(const fs::path& repository,
-                                                    const std::vector<std::string>& kernels) const;
+                                                    const std::vector<std::string>& kernels,
+                                                    SeriesUse use = SeriesUse::refused_for_files) const;
 };
 
 /// Returns the request in the environment of this process. The environment is read once.

@@ -99,6 +99,9 @@ SERIES=fix.patch                 | build 5.10                              | war
 SERIES=fix.patch                 | run --kernel patched@none               | warning: SERIES=fix.patch
 SERIES=fix.patch KERNEL=debian   | nightly --only main                     | warning: SERIES=fix.patch
 FIXES=core                       | run --kernel ./linux                    | warning: FIXES=core
+SERIES=fix.patch                 | try fix.patch                           | warning: SERIES=fix.patch
+SERIES=fix.patch                 | try fix.patch --kernel ./linux          | warning: SERIES=fix.patch
+KERNEL_SRC=7.3                   | series --kernel ./linux                 | warning: KERNEL_SRC=7.3
 FIXES=core SERIES=none           | run                                     | warning: FIXES=core
 KERNEL_SRC=./linux               | run --kernel debian                     | warning: .* use --kernel ./linux
 SERIES=fix.patch KERNEL=debian   | make kernel                             | o2lab build 'debian'

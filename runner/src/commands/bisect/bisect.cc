@@ -11,6 +11,7 @@
 #include "base/pattern.h"
 #include "cli/case_names.h"
 #include "cli/case_requirements.h"
+#include "cli/command.h"
 #include "cli/prepare_run.h"
 #include "cluster/module_swap.h"
 #include "commands/bisect/bisect_links.h"
@@ -109,6 +110,7 @@ int run_bisect(const BisectOptions& options, const StopFd& stop) {
       record ? record->request().kernel
              : kernel_for_case(run, one.spec, effective_flavour(one.spec, run.flavour), stop);
   kernel_request().reject_unused_config({record ? kernel : effective_flavour(one.spec, run.flavour)});
+  if (!record) run.warnings = warn_of_unused_variables({kernel}, SeriesUse::applied_to_any_kernel);
   const KernelBuilder builder(run.repository, stop,
                               record ? std::optional(record->request().source) : std::nullopt);
   BisectSteps series_steps = BisectSteps::read(builder, series, kernel);

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/installed.h"
 #include "base/paths.h"
 #include "base/user_text.h"
 #include "bugs/kernel_bugs.h"
@@ -75,8 +76,9 @@ int run_fuzz(const FuzzArguments& arguments, FuzzState state, const StopFd& stop
   if (arguments.known_file.empty() ||
       fs::equivalent(arguments.known_file, run.repository / "cases/fuzz-known.toml", ignored))
     known = known_fuzz_bugs_of(bugs_of_kernel(kernel, run.repository, run.known_bugs).possible);
-  FuzzStrategy strategy(run, std::move(state),
-                        {std::move(known), kernel, reference, stdout, arguments.until_fail});
+  FuzzStrategy strategy(
+      run, std::move(state),
+      {std::move(known), kernel, kernel_name_for_users(reference), stdout, arguments.until_fail});
   return run_fuzz_strategy(strategy, run, arguments.jobs, stop);
 }
 

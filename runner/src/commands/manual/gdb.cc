@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/installed.h"
 #include "base/process.h"
 #include "base/strings.h"
 #include "cli/command.h"
@@ -39,7 +40,8 @@ GdbSymbols symbols_of_node(const SshTarget& node, const KernelBuild& kernel) {
   if (symbols.names.empty())
     fail(ErrorKind::input,
          "gdb: {}, and the vmlinux of the kernel {} has no symbols: {}start the lab with --kernel lab",
-         reason, kernel.flavour, answers ? "run `modprobe ocfs2` on the node, or " : "");
+         reason, kernel_name_for_users(kernel.flavour),
+         answers ? "run `modprobe ocfs2` on the node, or " : "");
   symbols.warnings.push_back(reason);
   return symbols;
 }
@@ -52,7 +54,7 @@ std::string source_commands_for(const LabRecord& lab, const KernelBuild& kernel,
       {repository_root() / "kernel-config/debug-sources.sh", kernel.dir, copy}, Deadline::in(120s));
   if (result.status.ok()) return result.out;
   warnings.push_back(fmt::format("gdb may show the text of wrong source lines for the kernel {}: {}",
-                                 kernel.flavour, last_line(result.out)));
+                                 kernel_name_for_users(kernel.flavour), last_line(result.out)));
   return "";
 }
 
@@ -69,7 +71,7 @@ int run_gdb(const std::string& name, const std::string& id, const std::vector<st
   const KernelBuild kernel = read_kernel(access.kernel_dir, access.kernel_name, "start the lab again");
   if (!has_symbol_files(kernel))
     fail(ErrorKind::input, "gdb: the kernel {} has no symbols in {}: build it on this host with `{}`",
-         kernel.flavour, kernel.dir.native(), kernel_build_command(kernel.flavour));
+         kernel_name_for_users(kernel.flavour), kernel.dir.native(), kernel_build_command(kernel.flavour));
   GdbSymbols symbols = symbols_of_node(ssh_target(lab, node), kernel);
   const fs::path script = lab.runtime_dir() / fmt::format("node{}.gdbinit", node.number);
   const std::string source_commands = source_commands_for(lab, kernel, symbols.warnings);

@@ -60,9 +60,9 @@ void record_build(const Night& night, const Configuration& row) {
   write_file(dir / "source.json", pretty_json({{"night", night.name()},
                                                {"commit", commit},
                                                {"fixes", fixes_of_root(night.root_of(row))}}));
-  write_lines(dir / "built",
-              {trimmed(fmt::format("{} {} {:.12}{}", row.kernel(), info.at("source").value("version", ""),
-                                   commit, commit.ends_with(kDirtySuffix) ? kDirtySuffix : ""))});
+  write_lines(dir / "built", {trimmed(fmt::format("{} {} {:.12}{}", kernel_name_for_users(row.kernel()),
+                                                  info.at("source").value("version", ""), commit,
+                                                  commit.ends_with(kDirtySuffix) ? kDirtySuffix : ""))});
 }
 
 /// Without a base, every failure is new, so a base that does not build is no problem.

@@ -31,6 +31,12 @@ namespace o2lab {
 
 namespace {
 
+std::string kernel_names_of(const Bug& bug) {
+  std::vector<std::string> names = bug.reproducing_flavours;
+  std::ranges::transform(names, names.begin(), kernel_name_for_users);
+  return fmt::format("{}", fmt::join(names, ", "));
+}
+
 struct ReproOptions {
   std::vector<std::string> patterns;  ///< IDs of bugs and paths of reproducers, or the path of one bundle
   RunOptions run = default_run_options();
@@ -122,7 +128,7 @@ int list_bugs(const fs::path& repository) {
       bug = adapt_bug_to_kernel(bug, bug.reproducing_flavours.front());
       fmt::print(
           "{}\n  {}\n  kernels: {}; bad: {}; good: {}; reproduces in about {:.3g} % of runs of {} each, with {}\n",
-          id, bug.title, fmt::join(bug.reproducing_flavours, ", "), bug.bad_kernel.description(),
+          id, bug.title, kernel_names_of(bug), bug.bad_kernel.description(),
           bug.has_good_kernel ? bug.good_kernel.description() : "none known", 100 * bug.reproduction_rate,
           human(bug.trial_duration), bug.case_name);
     } catch (const Error& error) {
@@ -164,7 +170,7 @@ std::vector<Bug> load_selected_bugs(const ReproOptions& options) {
         out.push_back(std::move(bug));
       else if (!options.all)
         fail(ErrorKind::input, "--kernel {}: {} reproduces on {}, according to {}", options.bug_kernel,
-             bug.id, fmt::join(bug.reproducing_flavours, ", "), bug.toml_file.native());
+             bug.id, kernel_names_of(bug), bug.toml_file.native());
     } catch (const Error& error) {
       if (!options.all) throw;
       fmt::print(stderr, "o2lab: skipping a bug: {}\n", error.what());
@@ -196,6 +202,9 @@ static int run_repro(const ReproOptions& options, const StopFd& stop) {
   const std::vector<Bug> wanted = load_selected_bugs(options);
   if (wanted.empty())
     fail(ErrorKind::input, "--kernel {}: no bug in cases/bugs reproduces on this kernel", options.bug_kernel);
+  if (options.all && !options.bug_kernel.empty())
+    fmt::print(stderr, "o2lab: running only the bugs that name the kernel {}\n",
+               kernel_name_for_users(options.bug_kernel));
   prepare_host(options.run, stop);
   return reproduce_each_bug(
       wanted, [&](const Bug& bug) { return reproduce_bug(options, bug, stop); },

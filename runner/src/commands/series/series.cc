@@ -133,6 +133,7 @@ int series_command(Args& args) {
   if (!args.parse()) return 0;
   load_and_select_cases(options, options.run);
   normalize_run_options(options.run, args.command_line());
+  options.run.warnings = warn_of_unused_variables({options.run.flavour}, SeriesUse::applied_to_any_kernel);
   return run_supervised([&](const StopFd& stop) { return run_series(options, stop); });
 }
 

@@ -322,6 +322,8 @@ int try_command(Args& args) {
   reject_unknown_patterns(options.patterns);
   normalize_run_options(options.run, args.command_line());
   options.line = args.command_line();
+  if (std::string base = options.base; kernel_option_error(base).empty())
+    options.run.warnings = warn_of_unused_variables({base}, SeriesUse::ignored_for_files);
   if (!has_topology && options.suite.empty()) options.run.topology = default_topology(options, options.run);
   return run_supervised([&](const StopFd& stop) { return run_try(options, stop); });
 }
