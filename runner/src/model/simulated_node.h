@@ -98,7 +98,7 @@ struct RegionState {
   bool is_writing = false;
   bool is_own_block_intact = true, has_membership_changed = false, has_last_heartbeat_failed = false;
 
-  bool is_running = false;
+  bool is_running = false, is_start_aborted = false;
   int start_reads_left = 0;
   int heartbeats_until_steady = 0, heartbeats_until_start_fails = 0;
 

@@ -78,6 +78,10 @@ void Simulation::align_heartbeat(SimulatedNode& node, int region) {
 
 void Simulation::begin_heartbeat(SimulatedNode& node, int region) {
   RegionState& state = node.regions[region];
+  if (state.is_start_aborted) {
+    report_start(node, region, false);
+    return stop_region(node, region, false);
+  }
   state.heartbeat_io_began = state.heartbeat_began = now_;
   state.has_membership_changed = false;
   schedule_io(node, region);
@@ -151,8 +155,9 @@ void Simulation::end_heartbeat(SimulatedNode& node, int region, bool has_failed)
   } else if (!(has_membership_series_ && state.has_membership_changed && !has_failed) &&
              --state.heartbeats_until_start_fails == 0) {
     log(node, LogMessage::unstable);
-    report_start(node, region, false);
-    return stop_region(node, region, false);
+    state.is_start_aborted = true;
+    // Before Linux 6.1, kthread_stop() does not interrupt the sleep of the thread.
+    if (has_membership_series_ || random_.one_in(2)) return begin_heartbeat(node, region);
   }
   const Duration rest = O2cbTimeouts::heartbeat_period - (now_ - state.heartbeat_began);
   if (rest <= 0s) return begin_heartbeat(node, region);
