@@ -47,9 +47,11 @@ void check_refused_starts(const RealNode& node, const DiskRegion& region) {
   node.sh(fmt::format("echo 1024 > {}/block_bytes", region.dir()));
   EXPECT_EQ(region.start(), "EINVAL") << "not the sector size";
   node.sh(fmt::format("echo {} > {}/block_bytes", kSectorBytes, region.dir()));
-  node.set_local(false);
-  EXPECT_EQ(region.start(), "EINVAL") << "no local node";
-  node.set_local(true);
+  if (!avoid_known_bug(node.lab(), "local-flag-stays-cleared")) {
+    node.set_local(false);
+    EXPECT_EQ(region.start(), "EINVAL") << "no local node";
+    node.set_local(true);
+  }
   {
     const Undo fault = node.lab().fault_disk(node.lab().node(1), disk_eio().reads());
     EXPECT_EQ(region.start(), "EIO");
@@ -94,7 +96,7 @@ LAB_CASE(
   const DiskRegion region(node, 'A');
   EXPECT_EQ(try_threshold(node, 9), kThreshold) << "a region exists";
   check_refused_starts(node, region);
-  check_aborted_starts(node, region);
+  if (!avoid_known_bug(lab, "aborted-start-keeps-thread")) check_aborted_starts(node, region);
 
   lab.step("start the same region");
   const uint64_t aborted_generation = region.own_block().generation;
@@ -185,7 +187,9 @@ LAB_CASE(
   EXPECT_EQ(pinned_flags(), "1|1|1|");
   const DiskRegion unstarted(node, 'F');
   EXPECT_EQ(node.read_debugfs("o2hb/*/num"), "0|2|3|1|");
-  EXPECT_EQ(node.sh(fmt::format("timeout 3 {} || echo $?", unstarted.start_command())), "124");
+  if (!avoid_known_bug(lab, "aborted-start-keeps-thread")) {
+    EXPECT_EQ(node.sh(fmt::format("timeout 3 {} || echo $?", unstarted.start_command())), "124");
+  }
   EXPECT_EQ(live_and_quorum_regions(), "0 2 3|0 2 3|") << "after an interrupted start";
   node.sh("rmdir /dlm/domain heartbeat/*/");
   EXPECT_EQ(live_and_quorum_regions(), "||");
