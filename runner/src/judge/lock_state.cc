@@ -31,8 +31,8 @@ ask_as() {
 ask() { ask_as "$*" "$@"; }
 files() { for f; do [ ! -e "$f" ] || ask_as "$f" cat "$f"; done; }
 of_stack
-for p in /proc/[0-9]*; do
-  read -r _ _ state _ 2>/dev/null <"$p/stat" && [ "$state" = D ] && ask_as "task ${p#/proc/} $(cat "$p/comm")" cat "$p/stack"
+for p in /proc/[0-9]*/task/*; do
+  read -r _ _ state _ 2>/dev/null <"$p/stat" && [ "$state" = D ] && ask_as "task ${p##*/} $(cat "$p/comm")" cat "$p/stack"
 done
 tries=0
 while [ "$(find "$at" -name '*.end' | wc -l)" -lt $n ] && [ $tries -lt 50 ]; do
