@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <pthread.h>
+#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -131,13 +132,13 @@ static int read_counter_and_copy_locked(struct history_thread* worker, int64_t* 
  * process. */
 static int lock_counter(const struct history_thread* worker, int operation) {
   if (!worker->use_posix_locks) {
-    return flock(worker->counter.buffered_fd, operation);
+    return flock(worker->lock_fd, operation);
   }
   struct flock whole_file = {.l_type = F_UNLCK, .l_whence = SEEK_SET};
   if (operation != LOCK_UN) {
     whole_file.l_type = operation == LOCK_SH ? F_RDLCK : F_WRLCK;
   }
-  return fcntl(worker->counter.buffered_fd, F_OFD_SETLKW, &whole_file);
+  return fcntl(worker->lock_fd, F_OFD_SETLKW, &whole_file);
 }
 
 /* Increments the shared counter. Half of the time, the thread first compares the counter with its copy
@@ -194,8 +195,21 @@ static void access_unlocked_block(struct history_thread* worker) {
                     version, -1, -1);
 }
 
+/* With a file table of its own, a thread releases its lock as soon as it is killed. Otherwise the process could
+ * not exit while another thread waits for that lock, because GFS2 waits uninterruptibly. */
+static int open_counter_for_locking(const struct history_thread* worker) {
+  char path[64];
+  snprintf(path, sizeof(path), "/proc/self/fd/%d", worker->counter.buffered_fd);
+  const int fd = unshare(CLONE_FILES) == 0 ? open(path, O_RDWR | O_CLOEXEC) : -1;
+  if (fd < 0) {
+    die_errno("reopen the counter");
+  }
+  return fd;
+}
+
 static void* run_worker(void* argument) {
   struct history_thread* worker = argument;
+  worker->lock_fd = open_counter_for_locking(worker);
   int64_t next_operation_ns = now_ns();
   for (;;) {
     switch (random_number(worker) % 16) {

@@ -36,6 +36,7 @@ struct history_thread {
   int64_t versions[HISTORY_PRIVATE_BLOCKS]; /* last version written to each block of `private_file` */
   int append_fd, root_fd;                   /* the file "append-NODE-THREAD", and `dir` */
   struct block_file private_file, counter, counter_copy, unlocked_file;
+  int lock_fd;                     /* `counter`; valid only in this thread */
   int properties_fd, table_fd;     /* the directory "facts-NODE-THREAD", and the file "table" */
   struct property_version_row row; /* this thread's row of the table */
   struct property_version_row rows[HISTORY_TABLE_ROWS]; /* buffer for reading the table */
