@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <span>
 #include <utility>
 
 namespace o2lab::model {
@@ -108,8 +109,12 @@ std::vector<Disagreement> ClusterModel::judge(const StepRecord& step) {
     const size_t needed = count < kMaxSimulationsToFindStates ? kStates : 1;
     if (count % kStates == 0 && next_states.size() >= needed &&
         with_same_fences.disagreements_with(real).empty()) {
-      previous_states_ = std::exchange(states_, std::move(next_states));
-      previous_step_ = step;
+      judged_steps_.push_back({std::exchange(states_, std::move(next_states)), step});
+      // The quorum delay is the longest timer that can run on into later steps.
+      auto first = judged_steps_.end();
+      for (Duration age = 0s; first != judged_steps_.begin() && age < timeouts_.still_up_latest();)
+        age += (--first)->record.length;
+      judged_steps_.erase(judged_steps_.begin(), first);
       return {};
     }
   }
@@ -121,14 +126,19 @@ std::vector<Disagreement> ClusterModel::judge(const StepRecord& step) {
   return out;
 }
 
-/// A race in the previous step can leave state that none of the few kept simulations has, such as a missed
-/// sample.
+/// A race in a recent step can leave state that none of the few kept simulations has, such as a missed
+/// sample or the phase of a timer.
 void ClusterModel::redraw_state(size_t index) {
-  if (previous_states_.empty()) return;
-  Simulation simulation = previous_states_[index % previous_states_.size()];
-  if (end_alike(simulation.run(previous_step_, ++next_seed_, kLags[index % kLags.size()]),
-                previous_step_.observations))
-    states_[index % states_.size()] = std::move(simulation);
+  if (judged_steps_.empty()) return;
+  const std::span<const JudgedStep> steps =
+      std::span(judged_steps_).last(1 + index / kStates % judged_steps_.size());
+  const std::vector<Simulation>& origins = steps.front().states_before;
+  Simulation simulation = origins[index % origins.size()];
+  for (const JudgedStep& step : steps)
+    if (!end_alike(simulation.run(step.record, ++next_seed_, kLags[index % kLags.size()]),
+                   step.record.observations))
+      return;
+  states_[index % states_.size()] = std::move(simulation);
 }
 
 bool ClusterModel::may_be_negotiating(int node) const {
@@ -148,7 +158,7 @@ StepRecord ClusterModel::assume(const std::vector<Change>& changes) {
     if (end_alike(observations, step.observations)) next_states.push_back(std::move(simulation));
   }
   states_ = std::move(next_states);
-  previous_states_.clear();
+  judged_steps_.clear();
   return step;
 }
 

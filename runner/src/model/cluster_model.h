@@ -29,8 +29,11 @@ class ClusterModel {
   O2cbTimeouts timeouts_;
   Duration settling_time_;
   std::vector<Simulation> states_;
-  std::vector<Simulation> previous_states_;  ///< those before previous_step_
-  StepRecord previous_step_;
+  struct JudgedStep {
+    std::vector<Simulation> states_before;
+    StepRecord record;
+  };
+  std::vector<JudgedStep> judged_steps_;
   uint64_t next_seed_ = 0;
 };
 
