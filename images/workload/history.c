@@ -4,11 +4,13 @@
 #include <inttypes.h>
 #include <pthread.h>
 #include <sched.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "call.h"
@@ -195,8 +197,8 @@ static void access_unlocked_block(struct history_thread* worker) {
                     version, -1, -1);
 }
 
-/* With a file table of its own, a thread releases its lock as soon as it is killed. Otherwise the process could
- * not exit while another thread waits for that lock, because GFS2 waits uninterruptibly. */
+/* With a file table of its own, a thread releases its lock as soon as it is killed. Otherwise the process
+ * could not exit while another thread waits for that lock, because GFS2 waits uninterruptibly. */
 static int open_counter_for_locking(const struct history_thread* worker) {
   char path[64];
   snprintf(path, sizeof(path), "/proc/self/fd/%d", worker->counter.buffered_fd);
@@ -207,11 +209,13 @@ static int open_counter_for_locking(const struct history_thread* worker) {
   return fd;
 }
 
+static atomic_int is_stopping;
+
 static void* run_worker(void* argument) {
   struct history_thread* worker = argument;
   worker->lock_fd = open_counter_for_locking(worker);
   int64_t next_operation_ns = now_ns();
-  for (;;) {
+  while (!is_stopping) {
     switch (random_number(worker) % 16) {
       case 0:
       case 1:
@@ -284,6 +288,18 @@ static void open_worker_files(struct history_thread* worker) {
   close(lock);
 }
 
+/* Lets running operations end, because GFS2 leaks a deleted file that a killed thread closes. Does not wait
+ * for an operation that a fault blocks. */
+static void stop_workers(const pthread_t* ids, int64_t count) {
+  struct timespec deadline;
+  clock_gettime(CLOCK_MONOTONIC, &deadline);
+  deadline.tv_sec += 2;
+  is_stopping = 1;
+  for (int64_t t = 0; t < count; t++) {
+    pthread_clockjoin_np(ids[t], NULL, CLOCK_MONOTONIC, &deadline);
+  }
+}
+
 int run_history_subcommand(int argc, char* argv[]) {
   int64_t node = 1;
   int64_t threads = 2;
@@ -312,15 +328,16 @@ int run_history_subcommand(int argc, char* argv[]) {
     open_worker_files(worker);
   }
   print_line("ready %" PRId64, now_ns());
+  pthread_t ids[HISTORY_MAX_THREADS];
   for (int64_t t = 0; t < threads; t++) {
-    pthread_t thread;
-    if ((errno = pthread_create(&thread, NULL, run_worker, &workers[t])) != 0) {
+    if ((errno = pthread_create(&ids[t], NULL, run_worker, &workers[t])) != 0) {
       die_errno("pthread_create");
     }
   }
-  for (char discarded[64];;) { /* Exit at EOF on standard input, even in the middle of an operation. */
+  for (char discarded[64];;) {
     const ssize_t bytes_read = read(STDIN_FILENO, discarded, sizeof(discarded));
     if (bytes_read == 0 || (bytes_read < 0 && errno != EINTR)) {
+      stop_workers(ids, threads);
       _exit(0);
     }
   }
