@@ -53,11 +53,13 @@ bool is_listed_damage(const std::string& entry, const Finding& part) {
 }
 
 /// The audit lists all orphans of a volume in one finding, whose first line begins with a heading.
-bool explains_every_orphan(const Symptom& symptom, const Finding& finding) {
+bool explains_further_orphans(const Symptom& symptom, const Finding& finding) {
   const std::string text = text_without_step_suffix(finding);
   const std::string heading = text.substr(0, text.find(kOrphansHeading)) + kOrphansHeading;
-  return std::ranges::all_of(split_lines(text.substr(heading.size())), [&](const std::string& orphan) {
-    return first_matching_line(heading + orphan, symptom.finding_regex).has_value();
+  const std::vector<std::string> lines = split_lines(text);
+  return std::all_of(std::next(lines.begin()), lines.end(), [&](const std::string& orphan) {
+    return !contains(orphan, " has inode ") ||
+           first_matching_line(heading + orphan, symptom.finding_regex).has_value();
   });
 }
 
@@ -65,8 +67,8 @@ bool explains_every_orphan(const Symptom& symptom, const Finding& finding) {
 /// part per problem code; any other finding is its own only part.
 bool symptom_explains_damage(const Symptom& symptom, const Finding& finding, const Finding& part) {
   if (finding.kind == FindingKind::audit && contains(first_line(finding.text), kOrphansHeading) &&
-      split_lines(text_without_step_suffix(finding)).size() > 1)
-    return explains_every_orphan(symptom, finding);
+      !explains_further_orphans(symptom, finding))
+    return false;
   if (symptom.fsck_codes.empty() || finding.audit != "fsck_clean")
     return finding_line_matching(finding, symptom.finding_regex).has_value();
   return std::ranges::any_of(symptom.fsck_codes,
