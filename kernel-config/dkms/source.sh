@@ -2,13 +2,13 @@
 # SPDX-License-Identifier: GPL-2.0-only
 # Writes the files of both DKMS packages to DIRECTORY/PACKAGE, and their maintainer scripts to DIRECTORY/debian. For each version
 # of Linux, a package has the patches of its set, and fs/ocfs2 with those patches: the source of patched@core or patched@full.
-# usage: source.sh DIRECTORY
+# usage: source.sh DIRECTORY [VERSION...]    the default is all versions in the file `versions`
 set -euo pipefail
 shopt -s nullglob inherit_errexit
 umask 022
 
-if (($# != 1)) || [[ $1 == -* ]]; then
-  echo 'usage: source.sh DIRECTORY' >&2
+if (($# == 0)) || [[ $1 == -* ]]; then
+  echo 'usage: source.sh DIRECTORY [VERSION...]' >&2
   exit 2
 fi
 mkdir -p "$1/debian"
@@ -36,16 +36,23 @@ require_all_fixes() { # FIX...
     die 3 "the fixes$lost do not apply to Linux $source_version: run make rebase KERNEL_SRC=$source_base@latest, or set ALLOW_LOST_FIXES=1 for a test build"
 }
 
-# write_patches DIR: writes the parts of patches[] that change fs/ocfs2, numbered in their order.
+# write_patches DIR: writes the parts of patches[] that change fs/ocfs2, numbered in their order, and their list for apply-patches.
 write_patches() {
-  local patch outside number=100
+  local patch outside needs number=100
   mkdir -p "$1"
+  : >"$1/series"
   for patch in "${patches[@]}"; do
     outside=$(touched_paths "$patch" | grep -vE '^(fs/ocfs2/|Documentation/|MAINTAINERS$)' | sed -n 1p) || true
     [[ -z $outside ]] || die 2 "${patch##*/} changes $outside, but the package has only fs/ocfs2: give it set=lab in $here/fixes/series"
     [[ $(touched_paths "$patch") == *fs/ocfs2/* ]] || continue
     number=$((number + 1))
     awk '/^diff --git / { skips = $3 !~ "^a/fs/ocfs2/" } !skips' "$patch" >"$1/$number-${patch##*/}"
+    if [[ $patch == "$here"/fixes/* ]]; then
+      needs=${fix_options[$(fix_number "$patch").needs]:-}
+      echo "$number-${patch##*/} fix${needs:+ ${needs//,/ }}"
+    else
+      echo "$number-${patch##*/} series"
+    fi >>"$1/series"
   done
 }
 
@@ -60,14 +67,18 @@ write_version() { # DIR
   unpack_cluster_fs_sources
   work=$scratch/$FIXES-$KERNEL_SRC
   src=$work/src
-  mkdir -p "$work/log" "$src/fs" "$1/packaged/fs"
+  mkdir -p "$work/log" "$src/fs" "$work/server/fs" "$1/packaged/fs"
   cp -r "$pristine/fs/ocfs2" "$src/fs/"
-  cp -r "$pristine/fs/ocfs2" "$1/packaged/fs/"
+  cp -r "$pristine/fs/ocfs2" "$work/server/fs/"
   series_apply
+  cp -r "$src/fs/ocfs2" "$1/packaged/fs/"
   cp "$src/Documentation/filesystems/ocfs2-heartbeat.rst" "$out/"
   write_patches "$1/patches"
   # The script that patches a server's own source must arrive at the source that the lab tests.
-  { "$recipe/server/apply-patches" "$1/packaged" "$1"/patches/*.patch && diff -rq "$src/fs/ocfs2" "$1/packaged/fs/ocfs2"; } >"$work/log/server.log" ||
+  {
+    "$recipe/server/apply-patches" "$1" "$work/server" "$work/history" && diff -rq "$pristine/fs/ocfs2" "$work/history/0/fs/ocfs2" &&
+      diff -rq "$src/fs/ocfs2" "$work/server/fs/ocfs2"
+  } >"$work/log/server.log" ||
     die 3 "a server could not patch Linux $source_version as the lab does: $(tail -n1 "$work/log/server.log")"
   echo "$source_version" >"$1/base"
   echo "$release-$FIXES-$(cat "$1"/patches/*.patch | short_sha256 | cut -c1-8)" >"$1/patch-set"
@@ -94,6 +105,7 @@ require_cache_dir
 scratch=$(mktemp -d "$cache/dkms.XXXXXX")
 trap 'code=$?; rm -rf "$scratch"; report_unchecked_failure "$code"' EXIT
 release=$(dpkg-parsechangelog -l "$recipe/debian/changelog" -S Version)
-mapfile -t versions < <(grep '^[0-9]' "$recipe/versions")
+versions=("${@:2}")
+((${#versions[@]})) || mapfile -t versions < <(grep '^[0-9]' "$recipe/versions")
 FIXES=core write_package ocfs2-membership-core-dkms
 FIXES=full write_package ocfs2-membership-dkms

@@ -3,10 +3,11 @@
 # Tests of the scripts that the DKMS package runs on a server, with testdata/fake_server.sh for its programs. Sourced by test.sh.
 
 # Creates a server with the core package, which is made from Linux 6.1.1-1.
-new_server() { # NAME
+new_server() { # NAME [FUNCTION that adds further fixes]
   local program
   new_package_repo "$1"
   add_fix 01-a.patch 5 set=core
+  "${2:-true}"
   add_package_series
   write_package_source
   server=$repo/package/ocfs2-membership-core-dkms
@@ -62,6 +63,41 @@ test_server_builds_from_the_source_of_a_newer_kernel() {
   on_server status
   expect_code 3
   expect_output 'The loaded OCFS2 modules (0.1) are not the installed ones'
+}
+
+# 02 changes the line of 01 again. 04 needs 03, and 05 needs 04. 03 also changes a second file.
+add_dependent_fixes() {
+  sed -i 's/line 5$/& fixed/' "$tree/fs/ocfs2/super.c"
+  add_fix 02-b.patch '5 fixed' 'set=core needs=01'
+  sed -i 's/ fixed$//' "$tree/fs/ocfs2/super.c"
+  add_fix 03-c.patch 12 set=core
+  sed -i '1i diff --git a/fs/ocfs2/new.h b/fs/ocfs2/new.h\nnew file mode 100644\n--- /dev/null\n+++ b/fs/ocfs2/new.h\n@@ -0,0 +1 @@\n+new' \
+    "$repo/kernel-config/fixes/03-c.patch"
+  add_fix 04-d.patch 28 'set=core needs=01,03'
+  add_fix 05-e.patch 36 'set=core needs=04'
+}
+
+test_server_recognises_fixes_that_change_each_other() {
+  new_server server_merged add_dependent_fixes
+  install_kernel 6.1.0-2-amd64 6.1.2-1
+  install_linux_source 6.1.2-1 's/line 5$/& fixed fixed/; s/line \(3\|22\)$/& upstream/'
+  expect_modules 6.1.0-2-amd64 6.1.2-1 '3 upstream,5 fixed fixed,12 fixed,twenty,22 upstream,28 fixed,36 fixed'
+  expect_same 'warnings' "$(count_of WARNING)" 0
+}
+
+test_server_reports_the_fixes_that_another_fix_displaces() {
+  new_server server_other_fix add_dependent_fixes
+  install_kernel 6.1.0-2-amd64 6.1.4-1
+  install_linux_source 6.1.2-1 's/line 12$/& upstream/'
+  expect_modules 6.1.0-2-amd64 6.1.2-1 '5 fixed fixed,12 upstream,twenty'
+  expect_output 'WARNING: The OCFS2 modules for Linux 6.1.0-2-amd64 LACK FIXES of this package: 03 04 05.'
+  expect_same 'files of an omitted fix' "$(find "$server/lib/modules/6.1.0-2-amd64/updates/fs" -name new.h)" ''
+  # The other fix is only close to ours, and the source has a fix that needs ours.
+  install_linux_source 6.1.4-1 's/line 14$/& upstream/; s/line 36$/& fixed/'
+  expect_modules 6.1.0-2-amd64 6.1.4-1 '5 fixed fixed,14 upstream,twenty,36 fixed'
+  on_server status
+  expect_code 3
+  expect_output 'LACK FIXES of this package: 03 04.'
 }
 
 test_server_falls_back_to_the_packaged_source() {
