@@ -12,9 +12,9 @@ git_in_posting_tree() {
 subject_of() { git mailinfo /dev/null /dev/null <"$1" | sed -n 's/^Subject: //p'; } # PATCH
 
 # create_posting_tree: commits all patches in the lab's order, and tags each with its key. The sender replaces the project as the
-# author and in the sign-off.
+# author and in the sign-off. An RFC loses its stable tags.
 create_posting_tree() {
-  local key
+  local key dropped_tags
   declare -gA subjects=() files_of=()
   sent=()
   mkdir "$work/diffs"
@@ -28,7 +28,9 @@ create_posting_tree() {
     files_of[$key]=$(touched_paths "${patch_of[$key]}")
     git_in_posting_tree apply --index --whitespace=nowarn "${patch_of[$key]}" 2>"$work/log" ||
       die 3 "${patch_of[$key]##*/} does not apply to Linux $source_version ($(head -n1 "$work/log")): run make rebase with the same KERNEL_SRC"
-    { echo "${subjects[$key]}"; sed -n '/^---$/q; /^Signed-off-by: /d; /^$/,$p' "${patch_of[$key]}"; } |
+    dropped_tags='Signed-off-by: '
+    if [[ $(group_field "${posting_of[$key]}" Prefix) == *RFC* ]]; then dropped_tags+='|Cc: <?stable@'; fi
+    { echo "${subjects[$key]}"; sed -En "/^---\$/q; /^($dropped_tags)/d; /^\$/,\$p" "${patch_of[$key]}"; } |
       git_in_posting_tree commit -q -s --cleanup=whitespace -F -
     git_in_posting_tree tag "$key"
   done

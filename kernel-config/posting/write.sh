@@ -18,6 +18,7 @@ usage: [VARIABLE=VALUE...] write.sh [--mails-only]
   FROM        the sender, who also signs off: 'Name <address>'; prompted for on a terminal
   KERNEL_SRC  the source that the patches are made for, as for build.sh; default: Debian's newest
   RESULTS     the directory with the runs of `o2lab repro`, `run` and `series`; default: results
+  BUGS_URL    the address at which you publish cases/bugs, for links to the reproducers
   POSTING     the directory for the result, which is replaced; default: build/posting
 
   --mails-only  skip checkpatch and get_maintainer.pl, which take most of the time
@@ -64,7 +65,7 @@ print_base() {
 print_cover_letter_text() {
   if [[ -n $security ]]; then printf 'Security impact: %s\n\n' "$security" | fold -s -w 72 | sed 's/ $//'; fi
   sed '1,/^$/d' "$(group_file "$posting")"
-  printf '\nTest results, from QEMU clusters run by o2lab:\n\n'
+  printf '\nTest results, from QEMU clusters run by o2lab. The patched kernels also\nhad our other patches.\n\n'
   cat "$dir/evidence.txt"
   echo
   print_base
@@ -135,6 +136,7 @@ print_index_entry() {
     echo '  Send with git send-email --suppress-cc=all; otherwise the Cc: stable tags copy the mails to a public list.'
   fi
   if ((${#prerequisites[@]})); then echo "  on top of: ${prerequisites[*]}"; fi
+  cat "$work/missing-runs"
   if [[ $posting == series ]]; then return; fi
   for key in "${own[@]}"; do
     remark=${fix_options[$key.bug]:+${fix_options[$key.comment]:-}}
@@ -166,6 +168,7 @@ write_posting() { # NUMBER
   mkdir "$dir"
   commit_posting "${own[@]}"
   find_prerequisites "${own[@]}"
+  : >"$work/missing-runs"
   print_test_results >"$dir/evidence.txt"
   write_mails
   for key in "${prerequisites[@]}"; do echo "${mail_of[$key]}"; done >"$dir/prerequisites.txt"
@@ -182,6 +185,7 @@ write_posting() { # NUMBER
 
 read_sender_identity
 [[ -z ${RESULTS:-} || -d $RESULTS ]] || die 2 "RESULTS=$RESULTS: no such directory"
+[[ ${BUGS_URL:-https://} == http?(s)://* ]] || die 2 "BUGS_URL=$BUGS_URL: not a web address: give the https:// address of cases/bugs"
 [[ ! -e $out || -f $out/index.txt ]] || die 2 "$out exists and is not the result of make posting: set POSTING to a new directory"
 for tool in git perl jq patch; do require_tool "$tool" "$tool"; done
 require_cache_dir
@@ -200,6 +204,7 @@ load_fix_states
 create_posting_tree
 mkdir "$work/posting"
 list_stored_case_results >"$work/plain-runs"
+read_run_files reproduction.json >"$work/reproductions"
 base_commit='' previous_state=
 declare -A mail_of=()
 if [[ $source_kind == tree && -e $source_path/.git ]]; then base_commit=$(git -C "$source_path" rev-parse HEAD); fi

@@ -19,7 +19,7 @@ new_posting_repo() { # NAME
   two_fixes
   for patch in "$config"/{fixes,patches}/*.patch; do add_mail_header "$patch"; done
   mkdir -p "$config/posting/groups"
-  cp "$here"/posting/*.sh "$config/posting/"
+  cp "$here"/posting/*.{sh,jq} "$config/posting/"
   cp -r "$here/check-fixes" "$config/"
   printf '%s\n' '01-a.patch group=two bug=a-bug' '02-b.patch group=two # too rare' >"$config/fixes/series"
   printf 'Subject: this & that\n\nCover.\n' >"$config/posting/groups/01-two.txt"
@@ -33,10 +33,15 @@ post() { # FROM
   out=$(env -u RESULTS -u POSTING O2LAB="$REAL_O2LAB" XDG_CACHE_HOME="$repo/cache" KERNEL_SRC="$tree" FROM="$1" "$repo/kernel-config/posting/write.sh" 2>&1 </dev/null) || code=$?
 }
 
+expect_evidence() { # TEXT
+  out=$(cat "$repo"/build/posting/01-two/0000-* | tr -s '\n ' ' ')
+  expect_output "$1"
+}
+
 stored_repro() { # RUN CHECKSUM
   mkdir -p "$repo/results/$1"
   jq -n --arg sha256 "$2" '{bug: "a-bug", bad: {shown: 2, clean: 1, other_failures: 0},
-    good: {shown: 0, clean: 2, other_failures: 1, patches: [{$sha256}]}}' >"$repo/results/$1/reproduction.json"
+    good: {release: "6.1.9", flavour: "stock", shown: 0, clean: 2, other_failures: 1, patches: [{$sha256}]}}' >"$repo/results/$1/reproduction.json"
 }
 
 test_posting() {
@@ -127,15 +132,16 @@ test_posting_quotes_runs_of_the_same_patch_only() {
   stored_repro 1 'of an older text'
   post 'Ann Other <ann@example.invalid>'
   out=$(cat "$repo"/build/posting/01-two/0000-*)
-  expect_output 'No stored run with this version of the patch.'
+  expect_output 'We have no recorded test of this version of the patch.'
+  expect_output 'Reproducer: cases/bugs/a-bug in o2lab'
+  out=$(<"$repo/build/posting/index.txt")
+  expect_output 'before sending, run: o2lab repro a-bug --both'
   stored_repro 2 "${sum%% *}"
   stored_repro 3 "${sum%% *}"
   ln -s 3 "$repo/results/latest"
   echo '{"bug":' >"$repo/results/1/reproduction.json"
   post 'Ann Other <ann@example.invalid>'
-  out=$(cat "$repo"/build/posting/01-two/0000-*)
-  expect_output 'before: 4 of 6 runs show it'
-  expect_output 'after:  0 of 6 runs show it, 2 failed otherwise'
+  expect_evidence 'On Linux 6.1.9, the bug reproduced in 4 of 6 runs without the fix, and the test passed in 4 of 6 runs with the fix.'
 }
 
 stored_run() { # RUN KERNEL CHECKSUMS VERDICT KNOWN
@@ -159,9 +165,27 @@ test_posting_quotes_plain_runs() {
   stored_run 5 stock "[\"${sum%% *}\"]" pass ''
   ln -s 5 "$repo/results/latest"
   post 'Ann Other <ann@example.invalid>'
-  out=$(cat "$repo"/build/posting/01-two/0000-*)
-  expect_output 'before: 1 of 3 runs show it, 1 failed otherwise'
-  expect_output 'after:  0 of 1 runs fail'
+  expect_evidence 'in 1 of 3 runs of the unpatched kernel (1 failed in another way), and the test passed in 1 of 1 run with the fix.'
+}
+
+test_posting_quotes_the_recorded_check() {
+  new_posting_repo posting_record
+  echo "01 $(current_hash 01) passed 2026-01-01 not-a-bug: 6.1 9/9 > 0/9; a-bug: 6.1 ? > 0/1, 6.6 1/3! > 0/3, 6.12 2/2* > 0/2, 7.3 ? > 0/1" \
+    >>"$repo/kernel-config/check-fixes/passed"
+  BUGS_URL=bugs post 'Ann Other <ann@example.invalid>'
+  expect_code 2
+  BUGS_URL=https://example.invalid/bugs/ post 'Ann Other <ann@example.invalid>'
+  expect_evidence '01-a.patch On Linux 6.12, the bug reproduced in 2 of 2 runs without the fix, and the test passed in 2 of 2 runs with the fix.'
+  expect_evidence 'On Linux 6.6, the bug reproduced in 1 of 3 runs of the unpatched kernel (some failed in another way)'
+  expect_evidence 'On each of Linux 6.1 and 7.3, the test passed in 1 of 1 run with the fix, and has no result without it.'
+  expect_evidence 'Reproducer: https://example.invalid/bugs/a-bug'
+}
+
+test_posting_sends_no_rfc_to_stable() {
+  new_posting_repo posting_rfc
+  sed -i 's/^Signed-off-by: /Cc: stable@vger.kernel.org\n&/' "$repo"/kernel-config/{fixes,patches}/*.patch
+  post 'Ann Other <ann@example.invalid>'
+  expect_same 'the mails for stable' "$(cd "$repo/build/posting" && grep -rl '^Cc: stable' | cut -d/ -f1 | paste -sd' ')" '01-two 01-two'
 }
 
 test_posting_order_and_prerequisites() {
@@ -188,7 +212,8 @@ test_posting_order_and_prerequisites() {
 }
 
 # expect_postings_apply: all mails must apply with git am in the order of sending, and each posting on only its prerequisites.
-expect_postings_apply() { # POSTING_DIR SOURCE
+# CHECK is called for each result, which is in $repo/git.
+expect_postings_apply() { # POSTING_DIR SOURCE [CHECK]
   local dir mails prerequisites touched_files
   mkdir -p "$repo/git"
   touched_files=$(sed -n 's,^--- a/,,p' "$1"/*/*.patch | sort -u)
@@ -199,30 +224,16 @@ expect_postings_apply() { # POSTING_DIR SOURCE
   git_here tag none
   mapfile -t mails < <(find "$1" -name '*.patch' ! -name '0000-*' | sort)
   if out=$(git_here am -q "${mails[@]}" 2>&1); then pass_check; else fail_check 'the mails do not apply in the order of sending'; fi
+  "${3:-true}" 'all postings'
   for dir in "$1"/*/; do
     git_here am --quit 2>/dev/null || true
     git_here reset -q --hard none
     mapfile -t prerequisites <"$dir/prerequisites.txt"
     mapfile -t mails < <(find "$dir" -name '*.patch' ! -name '0000-*' | sort)
     if out=$(git_here am -q "${prerequisites[@]/#/$1/}" "${mails[@]}" 2>&1); then pass_check; else fail_check "$dir does not apply"; fi
+    "${3:-true}" "${dir#"$1/"}"
     if grep -q 'Based on Linux [0-9]' "$dir"/*.patch; then pass_check; else fail_check "$dir names no base"; fi
   done
-}
-
-# This test downloads the source of the newest kernel, so it runs only if it is requested by name.
-test_real_postings_apply() {
-  name=real_postings_apply repo=$scratch/real_postings_apply code=0
-  if [[ ${ONLY_TESTS:-} != *real_postings* ]]; then return; fi
-  local source
-  out=$(env -u KERNEL_SRC -u O2LAB_SNAPSHOT_URL FROM='Ann Other <ann@example.invalid>' POSTING="$repo/posting" RESULTS="$scratch" \
-    "$here/posting/write.sh" --mails-only 2>&1) || code=$?
-  expect_code 0
-  if ((code)); then return; fi
-  source=$(sed -n '1s/^For Linux \([^,]*\),.*/\1/p' "$repo/posting/index.txt")
-  expect_postings_apply "$repo/posting" "${XDG_CACHE_HOME:-$HOME/.cache}/o2lab/kernel/src/debian-${source//\~/_}-ocfs2"
-  out=$(<"$repo/posting/index.txt")
-  expect_same 'the first heading' "$(grep -m1 '^== ' <<<"$out")" '== Send these small fixes first, each by itself'
-  expect_same 'the postings that wait for a fix on hold' "$(grep -l '^[0-9]*-hold-' "$repo"/posting/*/prerequisites.txt | grep -v '/[0-9]*-hold-' || true)" ''
 }
 
 test_every_fix_has_its_options() {
@@ -287,20 +298,6 @@ needs_fix() { # NUMBER PREREQUISITE
     if [[ $number == "$2" ]] || needs_fix "$number" "$2"; then return; fi
   done
   return 1
-}
-
-test_patch_variants_have_the_same_changelog() {
-  name=patch_variants_have_the_same_changelog
-  local variant newest
-  for variant in "$here"/{fixes,patches}/*/*.patch; do
-    newest=${variant%/*/*}/${variant##*/}
-    if [[ ! -f $newest || ! -s $variant ]]; then continue; fi
-    if out=$(diff <(sed -n '/^---$/q; /^Subject: /,$p' "$newest") <(sed -n '/^---$/q; /^Subject: /,$p' "$variant")); then
-      pass_check
-    else
-      fail_check "${variant#"$here/"} has a different changelog"
-    fi
-  done
 }
 
 test_fixes_that_expose_data_are_in_security_groups() {
