@@ -57,6 +57,8 @@ export REAL_O2LAB
 . "$here/test/posting.sh"
 # shellcheck source=test/real_postings.sh
 . "$here/test/real_postings.sh"
+# shellcheck source=test/variants.sh
+. "$here/test/variants.sh"
 # shellcheck source=test/check_fixes.sh
 . "$here/test/check_fixes.sh"
 # shellcheck source=test/package.sh
