@@ -100,6 +100,20 @@ test_server_reports_the_fixes_that_another_fix_displaces() {
   expect_output 'LACK FIXES of this package: 03 04.'
 }
 
+test_server_checks_the_context_of_a_fix_at_its_own_place() {
+  new_server server_similar_code
+  # Repeats the context of the fix further down.
+  local repeat='/line [2-8]$/H; /line 36$/G'
+  install_kernel 6.1.0-2-amd64 6.1.4-1
+  install_linux_source 6.1.2-1 "$repeat; s/line 7$/&\n\/\/ line 5 fixed/"
+  expect_modules 6.1.0-2-amd64 6.1.2-1 '5 fixed,twenty'
+  expect_output 'LACK FIXES of this package: 01.'
+  install_linux_source 6.1.3-1 "$repeat; s/line 2$/& upstream/"
+  expect_modules 6.1.0-2-amd64 6.1.3-1 '2 upstream,twenty'
+  install_linux_source 6.1.4-1 "$repeat; s/line [19]$/& upstream/"
+  expect_modules 6.1.0-2-amd64 6.1.4-1 '1 upstream,5 fixed,9 upstream,twenty'
+}
+
 test_server_falls_back_to_the_packaged_source() {
   new_server server_fallback
   install_kernel 6.1.0-2-amd64 6.1.3-1
