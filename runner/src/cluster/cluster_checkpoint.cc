@@ -38,8 +38,10 @@ void drop_zero_blocks(const fs::path& image) {
 void Cluster::start(Node& node) {
   const auto base = plan_.bases.find(node.number());
   const bool is_upgraded = &node.kernel() != &kernel_of(plan_, node.number());
-  // The power switch must answer a fence agent at once.
-  const bool may_be_fenced = plan_.topology.host_power && node.incarnation() > 0;
+  // The power switch must answer a fence agent at once. On the stack dlm, the agent only powers nodes off,
+  // and a restart waits for that.
+  const bool may_be_fenced =
+      plan_.topology.host_power && plan_.topology.stack != "dlm" && node.incarnation() > 0;
   const bool boots = base == plan_.bases.end() || is_upgraded || may_be_fenced;
   if (boots && !plan_.savable) return power_on(node);
   if (!boots && node.incarnation() > 0)

@@ -51,13 +51,12 @@ RestoreDelays random_restore_delays(const Topology& topology, int nodes, const s
 }
 
 /// Returns the bases from which the nodes of a case restart instead of booting. A KVM node that waits out its
-/// timeouts gains little by that. The power switch must answer a fence agent at once, and the user of a
-/// manual lab expects to see a boot.
+/// timeouts gains little by that. The user of a manual lab expects to see a boot.
 std::map<int, SavedNode> bases_for_restarts(const Checkpoint& checkpoint, const CaseSpec& spec,
                                             const ClusterPlan& plan) {
   std::map<int, SavedNode> bases;
   const bool is_worthwhile = plan.accel == Accel::tcg || plan.clock.rate == kSkippingClockRate;
-  if (!is_worthwhile || plan.topology.host_power || spec.manual) return bases;
+  if (!is_worthwhile || spec.manual) return bases;
   for (int node = 1; node <= plan.nodes; ++node)
     if (fs::exists(checkpoint.base(node).devices)) bases[node] = checkpoint.base(node);
   return bases;
