@@ -123,8 +123,11 @@ void TriggerEngine::on_fire(size_t index) {
     if (const pid_t pid = node.domain().pid(); pid <= 0 || ::kill(pid, SIGSTOP) != 0)
       lab_.record().expect_io_errors(node.number());
   }
+  // The audit dead_nodes_rejoin can repeat only the mounts that the lab has made.
+  const bool rejoins =
+      !entry.fault.is_hold() && entry.fault.trigger.is_in_section && lab_.spec().ready == Ready::mounted;
   lab_.events().add(node.number(), event_type::kTriggerFired,
-                    {{"text", firing_text(entry)}, {"kills", !entry.fault.is_hold()}});
+                    {{"text", firing_text(entry)}, {"kills", !entry.fault.is_hold()}, {"rejoins", rejoins}});
   threads_.emplace_back([this, index, entry] { execute(index, entry); });
 }
 

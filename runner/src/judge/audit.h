@@ -61,6 +61,9 @@ inline constexpr const char* kDeletedFilesAuditName = "deleted_files_gone";
 /// Returns the slots whose journal needs a replay, because a node has the volume mounted, or has died and was
 /// not recovered. The result is empty for a GFS2 volume. Throws ErrorKind::check if a journal cannot be read.
 std::set<int> dirty_journals(const fs::path& image);
+/// Returns one line for each inode in the orphan directories of OCFS2, such as "shared0.img: orphan_dir:0002
+/// has inode 523 of 4194304 bytes".
+std::string list_orphan_inodes(const fs::path& image, const std::set<int>& omitted_slots = {});
 /// Runs fsck on the host, read-only, on the disk image of an unmounted volume.
 VolumeCheckResult check_volume(const fs::path& image);
 /// Returns the deadline for one run of fsck, which is later for an image with more data.

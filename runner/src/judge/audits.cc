@@ -13,6 +13,7 @@
 #include "judge/fence_order_audit.h"
 #include "judge/image_baseline.h"
 #include "judge/node_event_audit.h"
+#include "judge/rejoin_audit.h"
 #include "judge/sbd_record.h"
 #include "judge/silence_audit.h"
 #include "judge/timeline.h"
@@ -166,6 +167,7 @@ constexpr Audit kAudits[] = {
     {.name = "same_content_on_every_node", .when = When::mounted, .run = check_same_content, .order_after_failure = 2, .checks_data = true},
     {.name = "acknowledged_writes_present", .when = When::mounted, .run = check_acknowledged_writes, .order_after_failure = 1, .checks_data = true},
     {.name = "lock_state_agrees", .when = When::mounted, .run = audit_lock_state, .applies = has_o2dlm},
+    {.name = "dead_nodes_rejoin", .when = When::mounted, .run = audit_rejoin, .applies = expects_rejoin},
     {.name = "no_lock_resource_left", .when = When::unmounted, .run = check_no_lock_resources},
     {.name = "no_hidden_kernel_report", .when = When::unmounted, .run = audit_taint},
     {.name = "fsck_clean", .when = When::released, .run = audit_fsck, .order_after_failure = 5, .checks_data = true},

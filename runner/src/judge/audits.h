@@ -40,6 +40,8 @@ struct AuditContext {
   bool any_node_died = false;  ///< a node died before the volumes were unmounted
   std::vector<VolumeCheckResult> fsck_results = {};  ///< what fsck found, for each volume
   DiskRecord recorded_disk_requests = {};
+  /// By volume, the orphans and dirty journals that the survivors had left in the slots of other nodes.
+  std::map<int, VolumeCheckResult> unrecovered_before_rejoin = {};
 
   /// Returns the deadline for an audit, which is normally `usual` from now. After the case has failed,
   /// returns the shorter deadline `late_deadline` instead.

@@ -68,6 +68,19 @@ TEST_F(AuditRounds, AnAuditThatDoesNotApplyIsNotListed) {
   EXPECT_FALSE(record.has_audit("fence_before_down"));
 }
 
+TEST_F(AuditRounds, OnlyADeathInTheSectionOfASweepAsksForARejoin) {
+  const auto is_listed_after = [&](bool rejoins, const char* stack) {
+    context.topology.stack = stack;
+    events.add(1, event_type::kTriggerFired, {{"rejoins", rejoins}});
+    record.reset();
+    skip_audits(context, "no nodes");
+    return record.has_audit("dead_nodes_rejoin");
+  };
+  EXPECT_FALSE(is_listed_after(false, "o2cb"));
+  for (const char* stack : {"o2cb", "o2cb-user", "dlm"}) EXPECT_TRUE(is_listed_after(true, stack)) << stack;
+  for (const char* stack : {"controld", "pacemaker"}) EXPECT_FALSE(is_listed_after(true, stack)) << stack;
+}
+
 TEST(Audits, TableIsOrderedByPhase) {
   EXPECT_TRUE(std::ranges::is_sorted(all_audits(), {}, &Audit::when));
   std::set<std::string> names;

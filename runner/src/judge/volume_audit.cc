@@ -83,6 +83,10 @@ void audit_fsck(AuditContext& context, AuditResult& result) {
     const VolumeImage image = volume_image(*context.cluster, volume);
     VolumeCheckResult faults;
     report_damage_thrown_by(context, result, volume, [&] { faults = check_volume(image.path()); });
+    const VolumeCheckResult& earlier = context.unrecovered_before_rejoin[volume];
+    faults.dirty_journals.insert(earlier.dirty_journals.begin(), earlier.dirty_journals.end());
+    for (const std::string& orphan : split_lines(earlier.orphans))
+      if (!contains(faults.orphans, orphan)) faults.orphans += orphan + "\n";
     context.fsck_results.push_back(faults);
     report_damage(context, result, volume, faults.damage);
     if (!faults.crash_inconsistencies.empty()) {
