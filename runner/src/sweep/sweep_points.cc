@@ -20,6 +20,13 @@ namespace {
 enum PointRank { kWithinBroadcast, kRequestOrWrite, kReply, kFurtherOccurrence };
 using Recording = std::span<const ClusterMessage>;
 
+/// The lock names of OCFS2 start with a letter for the type, and those of GFS2 with a number.
+constexpr std::pair<const char*, const char*> kLockTypes[] = {{"lock=N*", "dentry"},
+                                                              {"lock=O*", "open"},
+                                                              {"lock=M*", "inode"},
+                                                              {"lock=5/*", "open"},
+                                                              {"lock=2/*", "inode"}};
+
 /// Lock names and modes are left out, because they differ between runs.
 FaultTrigger trigger_for_kind_of(const ClusterMessage& message) {
   if (message.to == 0) return before_write(message.kind);
@@ -32,17 +39,19 @@ FaultTrigger trigger_for_kind_of(const ClusterMessage& message) {
 
 /// Returns the trigger for a message after the `earlier` ones of its kind. It names the sender only if it
 /// must, because another node may have that role in the next run.
-FaultTrigger trigger_for(const ClusterMessage& message, Recording earlier) {
+FaultTrigger trigger_for(const FaultTrigger& kind, const ClusterMessage& message, Recording earlier) {
   const auto own = std::ranges::count(earlier, message.from, &ClusterMessage::from);
-  return trigger_for_kind_of(message)
-      .from(own == std::ssize(earlier) ? 0 : message.from)
-      .nth(static_cast<int>(own) + 1);
+  return kind.from(own == std::ssize(earlier) ? 0 : message.from).nth(static_cast<int>(own) + 1);
 }
 
 std::string point_name_of(const FaultTrigger& trigger) {
   std::string out = trigger.kind + (trigger.is_reply ? "-reply" : "");
   for (const std::string& condition : trigger.conditions)
-    if (condition != "class=other")
+    if (const auto* type =
+            std::ranges::find(kLockTypes, condition, [](const auto& one) { return std::string(one.first); });
+        type != std::end(kLockTypes))
+      out += fmt::format("-{}", type->second);
+    else if (condition != "class=other")
       out += (condition.starts_with("stage=") ? "-stage_" : "-") + condition.substr(condition.find('=') + 1);
   if (trigger.sender != 0) out += fmt::format("-from{}", trigger.sender);
   if (trigger.occurrence != 1) out += fmt::format("-nth{}", trigger.occurrence);
@@ -69,29 +78,28 @@ std::vector<NodeRole> recovery_masters_for(const ClusterMessage& message, const 
   return out;
 }
 
-}  // namespace
+bool is_in_focus(const std::string& kind, const PointRules& rules) {
+  return rules.is_exhaustive || std::ranges::any_of(rules.focus, [&](const std::string& pattern) {
+           return wildcard_matches(pattern, kind);
+         });
+}
 
-std::vector<SweepPoint> derive_points(const std::vector<ClusterMessage>& recording, const PointRules& rules) {
+using AddPoint = std::function<void(const ClusterMessage&, const FaultTrigger&, int rank)>;
+
+/// With a `condition`, considers only the messages that meet it.
+void add_merged_points(Recording recording, const PointRules& rules, const std::string& condition,
+                       const AddPoint& add) {
   constexpr size_t kRunsPerWriteClass = 2;
-  std::vector<SweepPoint> out;
-  const auto add = [&](const ClusterMessage& message, const FaultTrigger& trigger, int rank) {
-    for (const NodeRole& master : recovery_masters_for(message, rules)) {
-      const bool is_default = master == NodeRole() || rules.recovery_master == "receiver";
-      const std::string name = point_name_of(trigger) + (is_default ? "" : "-master_" + master.name());
-      if (std::ranges::count(out, name, &SweepPoint::name) == 0)
-        out.push_back({name, trigger.recovered_by(master), rank});
-    }
+  const auto kind_of = [&](const ClusterMessage& message) {
+    return condition.empty() ? trigger_for_kind_of(message) : trigger_for_kind_of(message).with(condition);
   };
   std::map<std::string, std::vector<ClusterMessage>> by_kind;
   std::set<std::tuple<std::string, std::pair<int, int>, int, size_t>> covered;
   std::map<std::string, size_t> write_runs;
   std::string last_write, last_request;
   for (const ClusterMessage& message : recording) {
-    const std::string kind = point_name_of(trigger_for_kind_of(message));
-    if (!rules.is_exhaustive && std::ranges::none_of(rules.focus, [&](const std::string& pattern) {
-          return wildcard_matches(pattern, kind);
-        }))
-      continue;
+    const std::string kind = point_name_of(kind_of(message));
+    if (!trigger_matches(kind_of(message), message) || !is_in_focus(kind, rules)) continue;
     std::vector<ClusterMessage>& earlier = by_kind[kind];
     const size_t position = position_in_broadcast(message, earlier);
     bool is_new = false;
@@ -106,7 +114,7 @@ std::vector<SweepPoint> derive_points(const std::vector<ClusterMessage>& recordi
       is_new = covered.emplace(kind, nodes, status, position).second;
     }
     if (is_new)
-      add(message, trigger_for(message, earlier),
+      add(message, trigger_for(kind_of(message), message, earlier),
           position > 0 && position == earlier.size() ? kWithinBroadcast
           : !earlier.empty()                         ? kFurtherOccurrence
           : message.is_reply                         ? kReply
@@ -114,12 +122,34 @@ std::vector<SweepPoint> derive_points(const std::vector<ClusterMessage>& recordi
     earlier.push_back(message);
   }
   for (const auto& [kind, messages] : by_kind) {
-    FaultTrigger last = trigger_for(messages.back(), Recording(messages).first(messages.size() - 1));
+    FaultTrigger last = trigger_for(kind_of(messages.back()), messages.back(),
+                                    Recording(messages).first(messages.size() - 1));
     if (rules.is_exhaustive) add(messages.back(), last, kFurtherOccurrence);
     // No later message stands for a death just after the exchange.
     last.moment = FaultTrigger::Moment::after;
     if (kind == last_request) add(messages.back(), last, kRequestOrWrite);
   }
+}
+
+}  // namespace
+
+std::vector<SweepPoint> derive_points(const std::vector<ClusterMessage>& recording, const PointRules& rules) {
+  std::vector<SweepPoint> out;
+  const AddPoint add = [&](const ClusterMessage& message, const FaultTrigger& trigger, int rank) {
+    for (const NodeRole& master : recovery_masters_for(message, rules)) {
+      const bool is_default = master == NodeRole() || rules.recovery_master == "receiver";
+      const std::string name = point_name_of(trigger) + (is_default ? "" : "-master_" + master.name());
+      if (std::ranges::count(out, name, &SweepPoint::name) == 0)
+        out.push_back({name, trigger.recovered_by(master), rank});
+    }
+  };
+  add_merged_points(recording, rules, "", add);
+  for (const auto& type : kLockTypes) add_merged_points(recording, rules, type.first, add);
+  // Any survivor may replay the journal in the next run, so these writes are counted over all nodes.
+  std::map<std::string, int> writes;
+  for (const ClusterMessage& message : recording)
+    if (rules.has_recovery && message.to == 0 && is_in_focus(message.kind, rules))
+      add(message, before_write(message.kind).nth(++writes[message.kind]), kFurtherOccurrence);
   return out;
 }
 

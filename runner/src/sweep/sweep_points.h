@@ -31,10 +31,12 @@ struct PointRules {
   /// A NodeRole, "each", or empty if the stack has no choice.
   std::string recovery_master = {};
   int nodes = 0;
+  bool has_recovery = false;  ///< the scenario itself kills a node
 };
 
-/// Messages are merged if they agree in kind, class of lock and position within a broadcast. Writes give a
-/// point where their class changes, twice per class.
+/// Messages are merged if they agree in kind, class of lock and position within a broadcast. Dentry, open and
+/// inode locks also get points of their own. Writes give a point where their class changes, twice per class.
+/// In a recovery, every write is a point.
 std::vector<SweepPoint> derive_points(const std::vector<ClusterMessage>& recording, const PointRules& rules);
 
 /// Sorts the points so that every prefix is as varied as possible: by rank, with the scenarios taking turns.

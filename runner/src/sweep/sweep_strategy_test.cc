@@ -26,9 +26,9 @@ std::vector<ClusterMessage> recording() {
   return out;
 }
 
-Names point_names(const PointRules& rules) {
+Names point_names(const PointRules& rules, const std::vector<ClusterMessage>& messages = recording()) {
   Names out;
-  for (const SweepPoint& point : derive_points(recording(), rules)) out.push_back(point.name);
+  for (const SweepPoint& point : derive_points(messages, rules)) out.push_back(point.name);
   return out;
 }
 
@@ -39,6 +39,27 @@ TEST(SweepPoints, KeepEachPositionOfABroadcastAndMergeLocksAndPeers) {
   EXPECT_EQ(point_names({{"commit"}, true}),
             (Names{"ASK", "ASK-reply", "ASK-nth2", "ASK-reply-from3", "commit", "ASK-nth4", "ASK-nth4-after",
                    "ASK-reply-from3-nth2", "commit-nth2"}));
+}
+
+TEST(SweepPoints, KeepEveryWriteOfARecovery) {
+  std::vector<ClusterMessage> writes;
+  for (const int node : {1, 1, 2})
+    for (const char* kind : {"allocator", "inode"}) writes.push_back(write_as_message(node, kind));
+  EXPECT_EQ(point_names({}, writes), (Names{"allocator", "inode", "allocator-nth2", "inode-nth2"}));
+  EXPECT_EQ(point_names({.has_recovery = true}, writes),
+            (Names{"allocator", "inode", "allocator-nth2", "inode-nth2", "allocator-nth3", "inode-nth3"}));
+}
+
+TEST(SweepPoints, SeparateDentryOpenAndInodeLocks) {
+  std::vector<ClusterMessage> messages;
+  for (const char* lock : {"W01", "M01", "M02", "N01", "5/1a"})
+    messages.push_back({1, 2, "ASK", false, {{"lock", lock}}});
+  EXPECT_EQ(point_names({}, messages),
+            (Names{"ASK", "ASK-nth5-after", "ASK-dentry", "ASK-dentry-after", "ASK-inode",
+                   "ASK-inode-nth2-after", "ASK-open", "ASK-open-after"}));
+  const FaultTrigger dentry = derive_points(messages, {{"*-dentry"}}).at(0).trigger;
+  EXPECT_TRUE(trigger_matches(dentry, messages[3]));
+  EXPECT_FALSE(trigger_matches(dentry, messages[1]));
 }
 
 TEST(SweepPoints, EachBelongsToOneShard) {

@@ -14,12 +14,15 @@ namespace o2lab {
 namespace {
 
 nlohmann::json record_scenario(Lab& lab, CaseBody scenario, const nlohmann::json& input) {
+  const size_t start = lab.events().position();
   lab.triggers().record_section();
   scenario(lab);
   const std::optional<std::vector<ClusterMessage>> recording = lab.triggers().recording();
   if (!recording) return nlohmann::json::object();
   PointRules rules{lab.triggers().section_focus, input.at("all"), input.at("recovery_master"),
                    lab.cluster().size()};
+  rules.has_recovery =
+      !lab.events().since(start, [](const Event& event) { return event.is(event_type::kNodeDied); }).empty();
   if (const std::string error =
           recovery_master_error(lab, rules.recovery_master == "all" ? NodeRole::all() : NodeRole::receiver());
       !error.empty()) {
