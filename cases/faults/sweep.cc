@@ -24,7 +24,9 @@ constexpr Scenario kScenarios[] = {
     {"Unmount", unmount_scenario, 4, 3, "a node that unmounts hands over the locks that it masters"},
     {"Lock", lock_scenario, 3, 0, "a lock resource gets a master, is converted and is purged"},
     {"Mount", mount_scenario, 3, 3, "a node mounts while others hold and wait for locks"},
-    {"Replay", replay_scenario, 3, 0, "a survivor replays the journal of a dead node and deletes its orphan"},
+    {"Replay", replay_scenario, 3, 5, "a survivor replays the journal of a dead node and deletes its orphan"},
+    {"Rejoin", rejoin_scenario, 3, 3, "a node that has rebooted mounts while the others still recover it"},
+    {"Names", names_scenario, 3, 3, "a rename over a file that other nodes have open or cached is atomic"},
 };
 
 void in_user_mode(CaseSpec& spec) {

@@ -3,12 +3,13 @@
 
 #include <algorithm>
 
+#include "base/lab_clock.h"
 #include "base/pass_time.h"
 #include "base/strings.h"
 #include "caseapi/recovery_master.h"
 #include "caseapi/trigger_engine.h"
-#include "judge/blocked_tasks.h"
 #include "judge/lock_audit.h"
+#include "judge/rejoin_audit.h"
 
 namespace o2lab {
 
@@ -17,14 +18,6 @@ namespace {
 struct ScenarioEnded {};
 
 constexpr const char* kLostSyncedWrite = "a synced write was lost";
-
-/// Prints the stacks of the recovery threads and of the blocked tasks, for parse_task_stacks().
-constexpr const char* kHangStacksScript = R"(for p in /proc/[0-9]*; do
-  read -r pid name state _ <$p/stat || continue
-  case $name$state in
-    '(dlm_reco'* | *D | *mount* | *flock*) echo "== task $pid $name"; cat $p/stack ;;
-  esac
-done)";
 
 /// One step may span two deaths. In user mode, the lab announces a death at once.
 Duration step_limit_of(Lab& lab) {
@@ -70,11 +63,9 @@ void ScenarioCluster::end_with(const std::string& cause, const std::string& deta
 
 void ScenarioCluster::end_with_hang(const std::string& detail) {
   lab_.record().tolerate_reports("hung task: ");
-  std::string stacks;
-  for (Node* node : lab_.survivors()) stacks += node->run(kHangStacksScript).out;
-  const std::set<std::string> functions = functions_of_hang(parse_task_stacks(stacks, 0));
-  if (functions.empty()) fail(ErrorKind::timeout, "{}", detail);
-  end_with(fmt::format("hang in {}", fmt::join(functions, ", ")), detail);
+  const std::string hang = describe_hang(lab_.cluster());
+  if (hang.empty()) fail(ErrorKind::timeout, "{}", detail);
+  end_with(hang, detail);
 }
 
 void ScenarioCluster::on(const NodeSet& nodes, const std::string& step, const std::string& command) {
@@ -150,6 +141,33 @@ void ScenarioCluster::kill(int node) {
   const NodeRole master = lab_.has_disk_heartbeat() ? NodeRole(1) : NodeRole::all();
   kill_with_recovery_master(lab_, lab_.node(node),
                             recovery_master_error(lab_, master).empty() ? master : NodeRole());
+}
+
+void ScenarioCluster::reboot_and_delay_recovery(int node, const std::function<void()>& steps) {
+  TriggerEngine& triggers = lab_.triggers();
+  const auto hold = [&](const FaultTrigger& trigger) {
+    return triggers.arm({.trigger = trigger, .must_fire = false});
+  };
+  const TriggeredFault recovery = hold(before_message(lab_.has_o2cb() ? "LOCK_REQUEST" : "RCOM_NAMES"));
+  lab_.step(fmt::format("reboot node{}", node));
+  lab_.reset(lab_.node(node));
+  if (lab_.has_o2cb() && !lab_.has_disk_heartbeat()) {
+    on(members(), "announce the death",
+       fmt::format("rm -f /sys/kernel/config/cluster/*/heartbeat/*/node{}", node));
+    link_all_nodes(lab_.cluster(), lab_.o2cb(), 0);
+  }
+  const TriggeredFault join = hold(lab_.has_o2cb() ? before_message("QUERY_JOIN").reply().to(node)
+                                                   : before_message("RCOM_STATUS").from(node));
+  const std::jthread releaser([&](const std::stop_token& stop) {
+    const BusyScope busy;
+    // A longer hold would end in an idle timeout.
+    triggers.wait_at_most(lab_.topology().idle_timeout / 2, [&] {
+      return stop.stop_requested() || join.has_fired() || triggers.section_victim() != 0;
+    });
+    join.release();
+    recovery.release();
+  });
+  steps();
 }
 
 void ScenarioCluster::section(const std::vector<std::string>& focus, const std::function<void()>& steps) {

@@ -20,6 +20,8 @@ class ScenarioCluster {
   void mount(int node);
   void unmount(const NodeSet& nodes);
   void kill(int node);
+  /// Resets a node and runs `steps`. The recovery of the node's locks stalls until the node asks to join.
+  void reboot_and_delay_recovery(int node, const std::function<void()>& steps);
   /// Marks the section of the sweep. By default, only the points whose names match a pattern in `focus` run,
   /// because other scenarios cover the rest.
   void section(const std::vector<std::string>& focus, const std::function<void()>& steps);

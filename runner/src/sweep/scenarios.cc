@@ -1,9 +1,28 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "sweep/scenarios.h"
 
+#include "fault/write_classifier.h"
 #include "sweep/scenario_cluster.h"
 
 namespace o2lab {
+
+namespace {
+
+constexpr const char* kReadSyncedFile =
+    "case $(cat /mnt/kept) in *synced) ;; *) echo a synced write was lost >&2; exit 1; esac";
+
+void leave_dirty_journal(ScenarioCluster& cluster) {
+  cluster.on(
+      {3}, "leave a dirty journal and an orphan",
+      "exec 9>/mnt/orphan; printf %9000s >&9; rm /mnt/orphan; printf '%9000s\\n' synced >/mnt/kept; sync /mnt/kept; sleep 1d >&- 2>&- &");
+}
+
+std::vector<std::string> with_all_writes(std::vector<std::string> focus) {
+  focus.insert(focus.end(), std::begin(kWriteClasses), std::end(kWriteClasses));
+  return focus;
+}
+
+}  // namespace
 
 // The focus of each section omits the queries that change no state on their receiver. The flocks stand for
 // all locks, because they have holders and waiters that the checks know.
@@ -59,17 +78,52 @@ void recovery_scenario(Lab& lab) {
 void replay_scenario(Lab& lab) {
   ScenarioCluster::run(lab, [](ScenarioCluster& cluster) {
     cluster.hold_locks(3, {1, 2});
-    cluster.on(
-        {3}, "leave a dirty journal and an orphan",
-        "exec 9>/mnt/orphan; printf %9000s >&9; rm /mnt/orphan; printf '%9000s\\n' synced >/mnt/kept; sync /mnt/kept; sleep 1d >&- 2>&- &");
-    constexpr const char* kReadSyncedFile =
-        "case $(cat /mnt/kept) in *synced) ;; *) echo a synced write was lost >&2; exit 1; esac";
-    cluster.section({"journal*", "commit*", "slot-map*", "allocator*", "inode*", "data*"}, [&] {
+    leave_dirty_journal(cluster);
+    cluster.section(with_all_writes({}), [&] {
       cluster.kill(3);
       cluster.on({1, 2}, "wait for the replay", kReadSyncedFile);
       cluster.on({1, 2}, "let the orphan's deletion be committed", "sleep 8");
     });
     cluster.on(cluster.members(), "read the replayed file", kReadSyncedFile);
+  });
+}
+
+void rejoin_scenario(Lab& lab) {
+  ScenarioCluster::run(lab, [](ScenarioCluster& cluster) {
+    cluster.hold_locks(3, {1, 2});
+    leave_dirty_journal(cluster);
+    cluster.on({1, 2}, "write back the changes of the survivors", "sync");
+    cluster.reboot_and_delay_recovery(3, [&] {
+      cluster.section(with_all_writes({"*JOIN*", "RECO_DATA_DONE*", "FINALIZE_RECO*", "RCOM_*"}),
+                      [&] { cluster.mount(3); });
+    });
+    cluster.on(cluster.members(), "read the replayed file", kReadSyncedFile);
+  });
+}
+
+void names_scenario(Lab& lab) {
+  // The messages of fs/dlm about an existing lock have no name, and therefore no type.
+  std::vector<std::string> focus{"commit", "CONVERT", "CONVERT-reply", "BAST", "GRANT", "UNLOCK"};
+  for (const char* message : {"*_LOCK", "PROXY_AST", "REQUEST"})
+    for (const char* type : {"dentry", "open", "inode"})
+      focus.push_back(fmt::format("{}*-{}", message, type));
+  ScenarioCluster::run(lab, [&](ScenarioCluster& cluster) {
+    cluster.on({3}, "create two files",
+               R"(cd /mnt; : >log; printf 'old\n%7000s' >name; printf 'new\n%7000s' >next; sync)");
+    cluster.on({1}, "open the old file",
+               "[ -e /mnt/next ]; exec 9</mnt/name; sleep 1d >&- 2>&- & echo $! >/run/reader");
+    cluster.section(focus, [&] {
+      cluster.on({2}, "replace the file", "mv /mnt/next /mnt/name; sync /mnt");
+      cluster.on(
+          {1}, "read and close the replaced file",
+          "read p </run/reader; read x </proc/$p/fd/9; [ $x = old ]; kill $p; while [ -e /proc/$p ]; do sleep 3; done; sync");
+    });
+    // Only the death of the node that renames may undo the rename.
+    cluster.on(cluster.members(), "see the whole rename or none of it",
+               fmt::format("read x </mnt/name; if [ -e /mnt/next ]; then {}; else [ $x = new ]; fi",
+                           cluster.members().contains(2) ? "false" : "[ $x = old ]"));
+    cluster.on({*cluster.members().begin()}, "remove both names", "rm -f /mnt/name /mnt/next");
+    cluster.on(cluster.members(), "see that the names are gone", "[ ! -e /mnt/name ]; [ ! -e /mnt/next ]");
   });
 }
 

@@ -12,6 +12,9 @@ inline constexpr const char* kScenarioSuite = "Scenario";
 void mount_scenario(Lab& lab);
 void unmount_scenario(Lab& lab);
 void lock_scenario(Lab& lab);
+void names_scenario(Lab& lab);
+void rejoin_scenario(Lab& lab);
+/// Needs three nodes, and five on corosync.
 void replay_scenario(Lab& lab);
 /// Needs four nodes. On corosync it needs five, to keep the quorum after two deaths.
 void recovery_scenario(Lab& lab);

@@ -87,7 +87,7 @@ void add_sweep_options(Args& args, SweepArguments& arguments) {
   SweepSettings& settings = arguments.state.settings;
   args.add(
       "SCENARIO", settings.scenarios,
-      "Mount, Unmount, Lock, Recovery or Replay, also with the suffix User or Gfs2; a pattern; or a script or case with a marked section. Default: all built-in scenarios");
+      "Mount, Unmount, Lock, Names, Recovery, Replay or Rejoin, also with the suffix User or Gfs2; a pattern; or a script or case with a marked section. Default: all built-in scenarios");
   args.add("--points", settings.point_patterns, "Run only the points whose names match: 'FINALIZE*'")
       .repeatable()
       .comma_separated()
