@@ -215,6 +215,11 @@ void skip_audit(AuditContext& context, const Audit& audit, const std::string& re
   AuditResult result;
   result.outcome = AuditResult::Outcome::skip;
   result.looked_at = reason;
+  // A rejoin that has ended the case must not hide what was found before it.
+  if (audit.run == audit_deleted_files)
+    for (const auto& [volume, earlier] : context.unrecovered_before_rejoin)
+      if (!earlier.orphans.empty())
+        result.findings.push_back("deleted files keep their space: " + earlier.orphans);
   record_audit_result(context, audit, std::move(result), FailureClass::kernel);
 }
 

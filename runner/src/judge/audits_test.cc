@@ -81,6 +81,14 @@ TEST_F(AuditRounds, OnlyADeathInTheSectionOfASweepAsksForARejoin) {
   for (const char* stack : {"controld", "pacemaker"}) EXPECT_FALSE(is_listed_after(true, stack)) << stack;
 }
 
+TEST_F(AuditRounds, OrphansFromBeforeAFailedRejoinAreReported) {
+  context.unrecovered_before_rejoin[0].orphans = "inode 7";
+  skip_audits(context, "a node has crashed");
+  CaseResult result;
+  record.copy_to(result);
+  EXPECT_EQ(result.messages.at(0).text, "audit deleted_files_gone: deleted files keep their space: inode 7");
+}
+
 TEST(Audits, TableIsOrderedByPhase) {
   EXPECT_TRUE(std::ranges::is_sorted(all_audits(), {}, &Audit::when));
   std::set<std::string> names;

@@ -116,8 +116,8 @@ void run_rejoin_step(AuditContext& context, Node& node, const std::string& actio
   // mount.ocfs2 only refers to dmesg.
   static const Pattern kernel_error(R"(\(mount[^)]*\):\w+:\d+ ERROR: (?!status = )(.*))");
   const auto logged = kernel_error.find_first(node.run("dmesg | tail -n 30").out);
-  fail(ErrorKind::check, "{} cannot {}: {}{}", node.name(), action, logged ? logged->groups[1] + "\n" : "",
-       result.status_text());
+  fail(ErrorKind::check, "{} cannot {}: {}{}{}", node.name(), action, logged ? logged->groups[1] + "\n" : "",
+       result.err, result.status_text());
 }
 
 void mount_and_write(AuditContext& context, const ClusterStack& stack, int volume, Node& node, Node& reader) {
