@@ -11,10 +11,6 @@ fault kill node2
 fault kill node1 --before-write allocator
 wait_fault 120
 fault power-on node2
-if ! node2 'mount /dev/shared0 /mnt'; then
-  node2 'dmesg | grep -q "clean journal with unrecovered local alloc"'
-  echo 'the mount found a clean journal with an unrecovered local alloc'
-  exit 1
-fi
+node2 'mount /dev/shared0 /mnt'
 node2 "printf '%9000s\n' new >/mnt/new; sync"
 expect synced node2 'cat /mnt/kept'
