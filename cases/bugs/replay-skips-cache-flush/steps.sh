@@ -5,8 +5,8 @@
 # Mount: barrier=1,localalloc=0
 # Selection: nightly
 # Clock: auto
-# The files have inline data, so the journal of node 2 gets only their inodes.
-node1 'for i in $(seq 20); do echo old >/mnt/f$i; done; sync'
+# The files have inline data, so the journal of node 2 gets only their inodes. The gaps keep the replay from merging its writes.
+node1 'for i in $(seq 20); do echo old >/mnt/f$i; : >/mnt/gap$i; done; sync'
 node2 'for i in $(seq 20); do echo new 1<>/mnt/f$i; done; sync /mnt/f*'
 fault kill node2
 fault kill node1 --before-write allocator
