@@ -63,8 +63,11 @@ void read_affected_kernels(const toml::table& table, Bug& bug) {
   bug.package = read_package_condition(table, place);
   bug.is_unfixed = optional_flag(table, "unfixed", place);
   if (table.contains("fixed_by")) bug.fix_number = read_text_like(table, "fixed_by", number, "0001", place);
-  if (bug.is_unfixed && !bug.fix_number.empty())
+  if (!bug.is_unfixed || bug.fix_number.empty()) return;
+  if (table.contains("fixed_by") || !bug.bad_kernel.omitted_fix_numbers.empty())
     fail(ErrorKind::input, "{}: the bug has the fix {}: remove unfixed = true", place, bug.fix_number);
+  // Only the series names the fix, so the record may be from a release that did not have it.
+  bug.is_unfixed = false;
 }
 
 FurtherSymptom read_further_symptom(const toml::table& table, const std::string& place) {
