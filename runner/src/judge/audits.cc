@@ -11,6 +11,7 @@
 #include "judge/dlm_audit.h"
 #include "judge/fence_audit.h"
 #include "judge/fence_order_audit.h"
+#include "judge/finding_id.h"
 #include "judge/image_baseline.h"
 #include "judge/node_event_audit.h"
 #include "judge/rejoin_audit.h"
@@ -157,6 +158,20 @@ void check_host_is_clean(AuditContext& context, AuditResult& result) {
 
 using When = Audit::When;
 
+/// A mount can replay old data or bring back old locks, so the checks of the survivors are repeated.
+void check_rejoin(AuditContext& context, AuditResult& result) {
+  audit_rejoin(context, result);
+  if (result.outcome == AuditResult::Outcome::skip) return;
+  const auto repeat = [&](void (*check)(AuditContext&, AuditResult&)) {
+    AuditResult again;
+    check(context, again);
+    result.findings.insert(result.findings.end(), again.findings.begin(), again.findings.end());
+  };
+  repeat(check_same_content);
+  repeat(check_acknowledged_writes);
+  if (has_o2dlm(context)) repeat(audit_lock_state);
+}
+
 // After a failure, acknowledged writes are checked first. They must be present at any time, whereas the
 // membership views need time to converge.
 // clang-format off
@@ -167,7 +182,7 @@ constexpr Audit kAudits[] = {
     {.name = "same_content_on_every_node", .when = When::mounted, .run = check_same_content, .order_after_failure = 2, .checks_data = true},
     {.name = "acknowledged_writes_present", .when = When::mounted, .run = check_acknowledged_writes, .order_after_failure = 1, .checks_data = true},
     {.name = "lock_state_agrees", .when = When::mounted, .run = audit_lock_state, .applies = has_o2dlm},
-    {.name = "dead_nodes_rejoin", .when = When::mounted, .run = audit_rejoin, .applies = expects_rejoin},
+    {.name = "dead_nodes_rejoin", .when = When::mounted, .run = check_rejoin, .applies = expects_rejoin},
     {.name = "no_lock_resource_left", .when = When::unmounted, .run = check_no_lock_resources},
     {.name = "no_hidden_kernel_report", .when = When::unmounted, .run = audit_taint},
     {.name = "fsck_clean", .when = When::released, .run = audit_fsck, .order_after_failure = 5, .checks_data = true},
@@ -218,8 +233,9 @@ void skip_audit(AuditContext& context, const Audit& audit, const std::string& re
   // A rejoin that has ended the case must not hide what was found before it.
   if (audit.run == audit_deleted_files)
     for (const auto& [volume, earlier] : context.unrecovered_before_rejoin)
-      if (!earlier.orphans.empty())
-        result.findings.push_back("deleted files keep their space: " + earlier.orphans);
+      if (!earlier.orphans.empty() &&
+          !has_only_original_orphans(earlier.orphans, check_original_image(context, volume).orphans))
+        result.findings.push_back(kOrphansHeading + earlier.orphans);
   record_audit_result(context, audit, std::move(result), FailureClass::kernel);
 }
 

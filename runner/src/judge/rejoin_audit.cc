@@ -65,7 +65,13 @@ VolumeCheckResult wait_for_unowned_slots(AuditContext& context, int volume,
         const bool is_last_check = end.passed();
         // The host does not see the changes that are only in the journal of a survivor.
         on_each(writers, [](Node& node) { node.sh("sync"); });
-        out = read_unowned_slots(*context.cluster, volume, writers);
+        try {
+          out = read_unowned_slots(*context.cluster, volume, writers);
+        } catch (const Error& error) {
+          // A node may have been writing the block.
+          if (is_last_check || error.kind() != ErrorKind::check) throw;
+          return PredicateResult{false, error.what()};
+        }
         return PredicateResult{is_last_check || (out.orphans.empty() && out.dirty_journals.empty()),
                                out.orphans};
       },
@@ -123,11 +129,10 @@ void run_rejoin_step(AuditContext& context, Node& node, const std::string& actio
 void mount_and_write(AuditContext& context, const ClusterStack& stack, int volume, Node& node, Node& reader) {
   const std::string dir = o2cb_script::mount_point(volume), file = dir + "/o2lab-rejoin-" + node.name();
   run_rejoin_step(context, node, "mount", stack.mount_script(volume));
-  // The loop takes the inode locks that the node may have held. The data does not fit into an inode.
+  // The listing takes the inode locks that the node may have held. The data does not fit into an inode.
   run_rejoin_step(
       context, node, "write",
-      fmt::format(R"(for f in {0}/*; do [ -e "$f" ]; done; printf 'back\n%9000s' >{1} && sync {1})", dir,
-                  file));
+      fmt::format(R"(ls -ln {0} >/dev/null && printf 'back\n%9000s' >{1} && sync {1})", dir, file));
   run_rejoin_step(context, reader, "read the file of " + node.name(),
                   fmt::format(R"(read line <{} && [ "$line" = back ])", file));
 }
