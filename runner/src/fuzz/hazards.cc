@@ -102,6 +102,10 @@ void FuzzHazards::apply(const FuzzOperation& one) {
   if (one.kind == Op::preallocate && last_start_of(one) + one.length > file->min_size())
     file->has_space_past_eof = true;
   if (may_extend(one)) change_size(one, *file, *source);
+  // Only small buffered writes are certain to stay inline.
+  if (one.has(kWrites) &&
+      ((one.kind != Op::write && one.kind != Op::append) || *file->sizes.rbegin() > volume_.block / 2))
+    file->may_have_clusters = true;
   if (copies_range(one) || one.kind == Op::defragment || one.kind == Op::move_extents)
     file->is_shared = source->is_shared = true;
   if (one.kind == Op::fallocate || one.kind == Op::preallocate || source->has_unwritten)
@@ -154,6 +158,8 @@ std::vector<std::string> FuzzHazards::conditions_of(const FuzzOperation& one) co
       {"many-xattrs", sets_xattr && (std::ssize(file.xattrs) + one.count) * kMaxXattrBytes > volume_.block},
       {"moved-unwritten", one.writes_bytes() && file.movers.contains(one.node)},
       {"partial-page", splits_page || (appends(one) && ends_in_page)},
+      {"replaces-clusters", copies_range(one) && one.offset == 0 && file.may_have_clusters &&
+                                file.min_size() <= *source.sizes.rbegin()},
       {"replaces-xattr", sets_xattr && next_xattr != file.xattrs.end() && *next_xattr <= last_start_of(one)},
       {"reserved-source", source.has_space_past_eof},
       {"same-file", one.has(kHasSource) && (one.file == one.source || (found && found == found_source))},

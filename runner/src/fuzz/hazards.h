@@ -23,6 +23,7 @@ class FuzzHazards {
   struct File {
     std::set<int64_t> sizes = {0};  ///< the possible sizes
     bool is_shared = false, has_unwritten = false, has_space_past_eof = false;
+    bool may_have_clusters = false;
     std::set<int> stale_nodes = {};  ///< the nodes that may have cached an earlier size
     std::set<int> movers = {};       ///< the nodes that may have cached pages of moved unwritten extents
     std::set<int64_t> xattrs = {};
