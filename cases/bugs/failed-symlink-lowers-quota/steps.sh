@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Guards: a symlink that exceeds the quota leaves the usage unchanged
 # Nodes: 1
-# Format: --fs-features=usrquota
+# Format: -b 1024 --fs-features=usrquota
 # Clock: auto
 node1 o2work syscalls <<'END'
 chmod /mnt 0777
