@@ -201,6 +201,7 @@ TEST_F(CaseAttemptTest, LostDiskPathDoesNotExcuseAnUnrelatedKernelReport) {
       KernelReport report;
       report.kind = reported;
       report.title = "what node2 said";
+      report.at = Clock::now();
       lab.record().report(2, report);
     });
   };
