@@ -89,7 +89,11 @@ const char* name_of(Selection selection) {
 std::string effective_topology_name(const CaseSpec& spec, const std::string& run_topology) {
   if (run_topology == kAutoTopology)
     return effective_topology_name(spec, gets_kernel_timeouts(spec) ? kKernelDefaultsTopology : "");
-  if (!run_topology.empty()) {
+  // The waits of a bug's script fit only the timeouts of the topology that it names.
+  const bool keeps_timeouts = spec.suite == kBugSuite &&
+                              last_value_of(spec.settings, "Topology") != nullptr &&
+                              run_topology == kKernelDefaultsTopology;
+  if (!run_topology.empty() && !keeps_timeouts) {
     static const std::string kStack = "stack-";
     return spec.topology.starts_with(kStack) && has_topology(kStack + run_topology) ? kStack + run_topology
                                                                                     : run_topology;

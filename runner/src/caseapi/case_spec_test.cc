@@ -45,6 +45,15 @@ TEST(KernelsOfACase, AreStoredInTheResult) {
   EXPECT_FALSE(nlohmann::json(CaseResult()).contains("kernels"));
 }
 
+TEST(TopologyOfACase, ScriptOfABugKeepsItsTimeouts) {
+  CaseSpec spec = spec_of({OnTopology("five-node")});
+  spec.settings.emplace_back().name = "Topology";
+  EXPECT_EQ(effective_topology_name(spec, "kernel-defaults"), "kernel-defaults");
+  spec.suite = kBugSuite;
+  EXPECT_EQ(effective_topology_name(spec, "kernel-defaults"), "five-node");
+  EXPECT_EQ(effective_topology_name(spec, "smp"), "smp");
+}
+
 TEST(TopologyOfACase, RunTopologyOverridesItButKeepsTheStackImage) {
   ::setenv("O2LAB_ROOT", (fs::path(O2LAB_TESTDATA) / "../..").c_str(), 1);
   const CaseSpec stack = spec_of({OnTopology("stack-three-node")});
