@@ -23,7 +23,7 @@ select_minimal_build() {
   fi
 }
 
-changes_gfs2_or_dlm() { (($#)) && [[ $'\n'$(touched_paths "$@") =~ $'\n'fs/(gfs2|dlm)/ ]]; } # PATCH...
+changes_gfs2_or_dlm() { (($#)) && [[ $'\n'$(touched_paths "$@") == *$'\n'fs/@(gfs2|dlm)/* ]]; } # PATCH...
 
 # Replaces series_apply and stock_compile. The work copy keeps its patches, so that the next edit recompiles only what it changes.
 use_debian_modules() {
