@@ -167,7 +167,7 @@ test_refusals() {
   refuses 'gdb: not installed' 3 'gdb: not found: install' env "${env_of_lab[@]}" PATH=/nonexistent "$O2LAB" gdb node1
   mkdir "$tmp/symbols"
   find "$directory/" -maxdepth 1 \( -name modules -o -name vmlinux.debug \) -exec mv -t "$tmp/symbols" {} +
-  refuses 'gdb: a kernel without symbols' 2 "the kernel $kernel has no symbols" lab gdb node1
+  refuses 'gdb: a kernel without symbols' 2 "the kernel ${kernel/#stock/patched} has no symbols" lab gdb node1
   mv "$tmp/symbols"/* "$directory/"
 }
 

@@ -510,7 +510,7 @@ refused 'repro: a kernel that no bug names' 2 '--kernel stokc: try-one reproduce
 refused 'repro: --all on a kernel without bugs' 2 '--kernel kasan: no bug in cases/bugs reproduces on this kernel' repro --all --kernel kasan
 refused 'repro: --all and a name' 2 'either --all or bug IDs' repro --all try-one
 sed -i 's/^kernels = .*/kernels = ["patched"]/' "$tree/cases/bugs/try-one/bug.toml"
-check 'repro: bug.toml may name the kernel patched' grep -q 'kernels: stock;' <(lab repro)
+check 'repro: bug.toml may name the kernel patched' grep -q 'kernels: patched;' <(lab repro)
 sed -i 's/^kernels = .*/kernels = "lab"/' "$tree/cases/bugs/try-one/bug.toml"
 refused 'repro: a key of the wrong type' 2 'bug\.toml:[0-9]+: kernels: is a string; write a list' repro
 rm -r "$tree/cases"
