@@ -167,8 +167,8 @@ void check_rejoin(AuditContext& context, AuditResult& result) {
     check(context, again);
     result.findings.insert(result.findings.end(), again.findings.begin(), again.findings.end());
   };
-  repeat(check_same_content);
   repeat(check_acknowledged_writes);
+  repeat(check_same_content);
   if (has_o2dlm(context)) repeat(audit_lock_state);
 }
 
@@ -182,7 +182,7 @@ constexpr Audit kAudits[] = {
     {.name = "same_content_on_every_node", .when = When::mounted, .run = check_same_content, .order_after_failure = 2, .checks_data = true},
     {.name = "acknowledged_writes_present", .when = When::mounted, .run = check_acknowledged_writes, .order_after_failure = 1, .checks_data = true},
     {.name = "lock_state_agrees", .when = When::mounted, .run = audit_lock_state, .applies = has_o2dlm},
-    {.name = "dead_nodes_rejoin", .when = When::mounted, .run = check_rejoin, .applies = expects_rejoin},
+    {.name = "dead_nodes_rejoin", .when = When::mounted, .run = check_rejoin, .checks_data = true, .applies = expects_rejoin},
     {.name = "no_lock_resource_left", .when = When::unmounted, .run = check_no_lock_resources},
     {.name = "no_hidden_kernel_report", .when = When::unmounted, .run = audit_taint},
     {.name = "fsck_clean", .when = When::released, .run = audit_fsck, .order_after_failure = 5, .checks_data = true},
