@@ -102,9 +102,9 @@ void FuzzHazards::apply(const FuzzOperation& one) {
   if (one.kind == Op::preallocate && last_start_of(one) + one.length > file->min_size())
     file->has_space_past_eof = true;
   if (may_extend(one)) change_size(one, *file, *source);
-  // Only small buffered writes are certain to stay inline.
-  if (one.has(kWrites) &&
-      ((one.kind != Op::write && one.kind != Op::append) || *file->sizes.rbegin() > volume_.block / 2))
+  const bool may_stay_inline = one.kind == Op::write || one.kind == Op::append || one.kind == Op::punch ||
+                               one.kind == Op::truncate || one.kind == Op::open_truncate;
+  if (one.has(kWrites) && (!may_stay_inline || *file->sizes.rbegin() > volume_.block / 2))
     file->may_have_clusters = true;
   if (copies_range(one) || one.kind == Op::defragment || one.kind == Op::move_extents)
     file->is_shared = source->is_shared = true;
