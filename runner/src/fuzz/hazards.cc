@@ -2,6 +2,7 @@
 #include "fuzz/hazards.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace o2lab {
 
