@@ -90,13 +90,14 @@ print_build_json() { # DIR
     --arg without "${omitted_fixes[*]:-}" --arg not_built "${not_built:-}" --arg deferred "$deferred_dir" \
     --arg parts "$(list_fully_applied_parts)" --arg found_parts "$(parts_in_source "$src")" \
     --arg present_fixes "$(list_present_fixes)" --arg unapplied_fixes "$(list_fixes_if_unpatched)" \
+    --rawfile changed_files <(list_files_of_user_patches) \
     --rawfile patches <(list_patch_origins) --arg fragments "$(list_checksums "${fragments[@]}")" --arg modules "$(list_build_ids "$1")" \
     'def lines: split("\n") - [""];
     def rows: lines[] / "\t";
     [$patches | rows | {name: .[2], sha256: .[1], origin: .[0]}] as $patches |
     {$flavour, $hash, $release, $memory_mib, source: {$kind, $path, $base, $version, $recorded}, $series, $patches, parts: ($parts | lines),
       without: ([$without | scan("\\S+")] - [$patches[] | select(.origin == "fixes").name | split("-")[0]]),
-      not_built: [$not_built | scan("\\S+")], found_parts: ($found_parts | lines),
+      not_built: [$not_built | scan("\\S+")], found_parts: ($found_parts | lines), changed_files: ($changed_files | lines),
       present_fixes: ($present_fixes | lines), missing_fixes: (($unapplied_fixes | lines) - ($present_fixes | lines)),
       fragments: [$fragments | rows | {name: .[1], sha256: .[0]}], $compiler, modules: [$modules | rows | {name: .[0], build_id: .[1]}]} +
     if $deferred == "" then {} else {deferred: [$deferred]} end'
@@ -127,6 +128,14 @@ list_patch_origins() {
   list_checksums "${patches[@]}" | while IFS=$'\t' read -r sum patch; do
     printf '%s\t%s\t%s\n' "${origins[$sum]:-other}" "$sum" "$patch"
   done
+}
+
+list_files_of_user_patches() {
+  local origin i=0
+  while read -r origin _; do
+    if [[ $origin != @(fixes|membership) ]]; then touched_paths "${patches[i]}"; fi
+    i=$((i + 1))
+  done < <(list_patch_origins) | LC_ALL=C sort -u
 }
 
 # min_memory_mib: prints the minimum memory of a node for this kernel in MiB, or 0 if the kernel has no special requirement.

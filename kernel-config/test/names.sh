@@ -57,6 +57,18 @@ test_minimal_build_defers_gfs2_only_for_fixes() {
   expect_same 'deferred after a complete build' "$(jq -c .deferred "$json")" null
 }
 
+test_build_lists_the_files_of_the_users_patches() {
+  new_repo changed_files
+  two_fixes
+  fake_stock
+  local json=$repo/build/kernel/stock/build.json
+  run KERNEL=stock KERNEL_SRC=6.1
+  expect_same "changed files with the lab's patches" "$(jq -c .changed_files "$json")" '[]'
+  diff_of 35 >"$repo/mine.patch"
+  run KERNEL=stock KERNEL_SRC=6.1 SERIES="$repo/mine.patch"
+  expect_same 'changed files' "$(jq -r '.changed_files[]' "$json")" "$(sed -nE 's,^\+\+\+ b/(\S+).*,\1,p' "$repo/mine.patch")"
+}
+
 test_debian_as_the_base_of_a_series() {
   new_repo debian_as_base
   two_fixes

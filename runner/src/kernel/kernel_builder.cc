@@ -10,6 +10,7 @@
 #include "base/strings.h"
 #include "kernel/build_request.h"
 #include "kernel/builds.h"
+#include "kernel/changed_files.h"
 #include "kernel/kernel_request.h"
 #include "kernel/source_commit.h"
 
@@ -115,8 +116,10 @@ void KernelBuilder::build(const KernelRef& kernel, BuildVariables variables, std
   }
   run_patch_script(repository_, command, variables, stop_, progress);
   // The user's KERNEL_LINK leaves the usual link at an older build.
-  if (variables.contains(kOnDemandVariable) || kernel_request().link.empty())
+  if (variables.contains(kOnDemandVariable) || kernel_request().link.empty()) {
     record_source_commit(kernel.dir(repository_));
+    record_changed_files(kernel.dir(repository_));
+  }
 }
 
 void KernelBuilder::build_prefixes(const std::string& flavour, const std::string& series,

@@ -20,15 +20,13 @@
 #include "cli/selection.h"
 #include "cli/setting_options.h"
 #include "cli/suite.h"
+#include "commands/run/default_selection.h"
 #include "commands/run/known_failures.h"
 #include "commands/run/omission_strategy.h"
 #include "commands/run/resume.h"
 #include "commands/run/run_remote.h"
 #include "commands/run/run_strategy.h"
 #include "commands/run/xfstests_strategy.h"
-#include "kernel/kernel_abilities.h"
-#include "kernel/kernel_ref.h"
-#include "kernel/kernel_request.h"
 #include "report/outcome.h"
 #include "run/admission.h"
 #include "run/gtest_front.h"
@@ -72,31 +70,6 @@ int verify_omissions(RunArguments options, const ExpectedFailures& expected, con
       fmt::print("o2lab: {} is skipped: {}\n", one->full_name(), reason);
   OmissionStrategy strategy(cases, expected, options.repeat);
   return run_trials(strategy, options.run, pool_limits_for(options), stop);
-}
-
-/// If the user names no case, the selection depends on what the kernel can do. Only the build shows that,
-/// unless the kernel has Debian's configuration.
-void fit_default_selection_to_kernel(RunArguments& options, const StopFd& stop) {
-  RunOptions& run = options.run;
-  const KernelRef base = KernelRef(run.flavour).base();
-  if (!options.typed_patterns.empty() || gtest_filter_names_cases() || !options.plan.empty() ||
-      options.runs_xfstests || base.is_debian() || base.name() == "stock")
-    return;
-  if (!testing::GTEST_FLAG(list_tests) && options.resume_dir.empty() && options.against.empty() &&
-      last_value_of(options.settings, "Config") == nullptr) {
-    kernel_request().reject_unused_config({run.flavour});
-    if (!options.build_only && !parse_remote_host(run.libvirt_uri)) check_host_for_run(run);
-    build_for_run(run, stop);
-  }
-  options.omitted_from_lab_test = cases_omitted_on_kernel(run);
-  if (!options.file_systems.empty() || !options.stacks.empty() || !options.storages.empty() ||
-      !abilities_of(run.repository, run.flavour).lacks_file_system("ocfs2"))
-    return;
-  run.warnings.emplace_back("the kernel has no ocfs2.ko, so only GFS2 is tested, as with --fs gfs2");
-  fmt::print(stderr, "o2lab: warning: {}\n", run.warnings.back());
-  options.file_systems = {"gfs2"};
-  options.patterns.clear();
-  select_cases_by_cluster_stack(options, run.topology);
 }
 
 }  // namespace

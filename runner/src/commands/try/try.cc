@@ -10,6 +10,7 @@
 #include "campaign/fuzz_trials.h"
 #include "caseapi/case_stacks.h"
 #include "cli/case_requirements.h"
+#include "cli/cases_for_changes.h"
 #include "cli/duration_option.h"
 #include "cli/gtest_flags.h"
 #include "cli/known_bugs_option.h"
@@ -50,27 +51,6 @@ std::string skip_reason_on_base_kernel(const RunOptions& run, const CaseSpec& sp
   as_run.flavour.clear();
   const std::string why = unsuitable_kernel_reason(run.repository, run.flavour, spec);
   return why.empty() ? case_skip_reason(run, as_run) : why;
-}
-
-/// Returns true if the kernel source file `path` is executed only by cases on the "dlm" cluster stack. The
-/// default cases do not cover fs/dlm, fs/gfs2 or OCFS2's glue to fs/dlm.
-bool is_only_covered_by_dlm_stack(const std::string& path) {
-  return path.starts_with("fs/dlm/") || path.starts_with("fs/gfs2/") || path == "fs/ocfs2/stack_user.c";
-}
-
-/// Returns the cluster stack and the file systems whose cases execute the changed kernel files `paths`. The
-/// result is empty if the default cases suffice.
-StackChoice cluster_stack_for_changed_files(const std::vector<std::string>& paths) {
-  const auto changes = [&](const char* directory) {
-    return std::ranges::any_of(paths, [&](const std::string& path) {
-      return is_only_covered_by_dlm_stack(path) && path.starts_with(directory);
-    });
-  };
-  if (std::ranges::none_of(paths, is_only_covered_by_dlm_stack)) return {};
-  StackChoice choice{{"dlm"}, {}};
-  if (changes("fs/dlm/") || changes("fs/gfs2/")) choice.file_systems.emplace_back("gfs2");
-  if (changes("fs/dlm/") || changes("fs/ocfs2/")) choice.file_systems.emplace_back("ocfs2");
-  return choice;
 }
 
 /// Returns true if the cases Cost.*, which run OCFS2 on o2cb, execute code of the kernel source file `path`.
