@@ -166,6 +166,7 @@ void check_rejoin(AuditContext& context, AuditResult& result) {
     AuditResult again;
     check(context, again);
     result.findings.insert(result.findings.end(), again.findings.begin(), again.findings.end());
+    if (result.missing_evidence.empty()) result.missing_evidence = again.missing_evidence;
   };
   repeat(check_acknowledged_writes);
   repeat(check_same_content);

@@ -200,7 +200,7 @@ for n in {} {}; do [ -L $region/node$n ] || ln -s $PWD/node/node$n $region/node$
 
 std::string describe_hang(Cluster& cluster) {
   // The recovery threads and the blocked tasks, for parse_task_stacks().
-  constexpr const char* kStacksScript = R"(for p in /proc/[0-9]*; do
+  constexpr const char* kStacksScript = R"(for p in /proc/[0-9]*/task/*; do
   read -r pid name state _ <$p/stat || continue
   case $name$state in
     '(dlm_reco'* | *D | *mount* | *flock*) echo "== task $pid $name"; cat $p/stack ;;
