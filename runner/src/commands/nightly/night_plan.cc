@@ -47,7 +47,7 @@ void write_planned_items(const Night& night, const NightlyPlan& plan) {
     std::vector<std::string> items;
     for (const PlannedCase& one : leg.cases) items.push_back(one.name);
     for (const char* file : {"items", "required"}) write_lines(night.dir / leg.name / file, items);
-    write_lines(night.dir / leg.name / "built", {leg.kernel});
+    write_lines(night.dir / leg.name / "built", {kernel_name_for_users(leg.kernel)});
   }
   write_lines(night.dir / "shards", {std::to_string(plan.shard_count)});
   write_lines(night.dir / "plan-loaded", {});
