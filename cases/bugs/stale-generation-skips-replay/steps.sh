@@ -1,17 +1,16 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Guards: the journal of a dead node is replayed, even if the previous user of its slot died at the end of an unmount
+# Guards: the journal of a dead node is replayed, even if the previous user of its slot left it dirty in an unmount
 # Nodes: 2
 # Mount: localalloc=0
 # Selection: nightly
 # Clock: auto
-# The only inode that this unmount writes is that of the journal, after the slot has been released.
-fault kill node2 --before-write inode
-node2 '(sleep 1; umount /mnt) >/dev/null 2>&1 </dev/null &'
-wait_fault 60
-wait_until 120 node1 'dmesg | grep -q "o2dlm has evicted"'
+# The unmount leaves the journal dirty. Node 1 sees no death, so it does not read the recovery generation again.
+fault disk-fail node2 --data
+node2 'umount -i /mnt'
+heal
+node2 'ocfs2_hb_ctl -K -d /dev/shared0 mount.ocfs2'
 node1 'mkdir /mnt/dir'
-fault power-on node2
 node2 'mount /dev/shared0 /mnt'
 node2 'dmesg | grep -q "not unmounted cleanly"'
 node2 'echo synced >/mnt/dir/kept && sync /mnt/dir/kept /mnt/dir'
