@@ -14,8 +14,8 @@ fault kill writer --before-write allocator --from node2
 node2 '(sleep 1; umount /mnt) >/dev/null 2>&1 </dev/null &'
 wait_fault 60
 wait_until 120 node1 'dmesg | grep -q "o2dlm has evicted"'
-# The unmount writes the bitmap and drops the cached data.
-node1 'head -c 6M /dev/urandom >/mnt/kept && md5sum /mnt/kept >/tmp/sum && umount /mnt && mount /dev/shared0 /mnt'
+# The write may fill the volume. The unmount writes the bitmap and drops the cached data.
+node1 'head -c 6M /dev/urandom >/mnt/kept; test -s /mnt/kept && md5sum /mnt/kept >/tmp/sum && umount /mnt && mount /dev/shared0 /mnt'
 fault power-on node2
 node2 'mount /dev/shared0 /mnt'
 expect 'No space left' node2 'cat /dev/zero 2>&1 >/mnt/new; sync'
