@@ -88,7 +88,10 @@ printf -v date_time '%(%F %T)T'
 echo "run fstests $seqnum at $date_time" >/dev/kmsg
 : >"$RESULT_DIR/check_dmesg"
 echo -500 >/proc/self/oom_score_adj
-BASH_ENV=/run/xfstests/prelude bash "./tests/$seqnum" >/run/xfstests/output 2>&1 3>&- 4<&-
+# This test mistakes the semaphore of an o2cb heartbeat region for its own.
+isolate=
+[[ $seqnum != generic/478 ]] || isolate='unshare --ipc'
+BASH_ENV=/run/xfstests/prelude $isolate bash "./tests/$seqnum" >/run/xfstests/output 2>&1 3>&- 4<&-
 echo "status $?"
 iam=check tmp=/tmp/$$ seqres=$RESULT_BASE/$seqnum
 if [[ -e $seqres.notrun ]]; then
