@@ -25,12 +25,16 @@ holder=$(node3 'cd /nfs/directory && exec 3<file && { setsid sleep 900 >/dev/nul
 node3 touch /nfs/log
 node1 'cd /mnt/export && mv directory/file directory/renamed && mv directory moved && sync'
 writer=$(node3 'setsid o2work append /nfs/log --node 3 --interval-ms 100 >/run/acks 2>&1 & echo $!')
-wait_until 60 has_acknowledged 20
+wait_until 60 has_acknowledged 10
+synced=$(acknowledged)
+node1 sync -f /mnt
+wait_until 60 has_acknowledged $(($(acknowledged) + 10))
 
 fault kill node1
 # Without a server, the client cannot send any record again, which would hide a loss.
 before=$(acknowledged)
 survived=$(stored_records)
+((survived >= synced)) || { echo "writes were lost despite a sync on the server: $survived of $synced are left"; exit 1; }
 
 nfs_serve node2
 wait_until 150 has_acknowledged $((before + 20))
@@ -39,7 +43,10 @@ expect renamed node3 "ls /proc/$holder/cwd/"
 node3 "kill $holder $writer"
 wait_until 30 node3 umount /nfs
 nfs_stop node2
-# This check is late, so that the handles are also tested on a kernel with the bug dsync-write-lost.
-((survived >= before)) || { echo "acknowledged writes were lost: $survived of $before records are left"; exit 1; }
-stored=$(stored_records)
-(($(acknowledged) <= stored)) || { echo "writes to the second server were lost: $stored records are left"; exit 1; }
+# The records that the first server has lost leave a gap, for which o2work fails.
+stored=$(node2 'o2work check /mnt/export/log || :' | sed -n 's/^records=\([0-9]*\).*/\1/p')
+lost=$((survived < before ? before - survived : 0))
+((stored + lost >= $(acknowledged))) || { echo "writes to the second server were lost: $stored records are left"; exit 1; }
+# This check is late, so that the others also run on a kernel with the bug dsync-write-lost.
+((lost == 0)) || { echo "acknowledged writes were lost: $survived of $before records are left"; exit 1; }
+node2 o2work check /mnt/export/log
