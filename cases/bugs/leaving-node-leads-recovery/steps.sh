@@ -13,7 +13,7 @@ node1 '(umount -i /mnt && echo success) </dev/null >/run/umount 2>&1 &'
 wait_fault 30
 sleep 75 # the heartbeat timeout, and the recovery
 node1 'dmesg | grep "(me) is the Recovery Master"'
-wait_until 10 node1 'test -s /run/umount'
+wait_until 10 node1 'test -s /run/umount || { dmesg | grep -o -m1 "not joined! lockres"; false; }'
 expect success node1 'cat /run/umount'
 node3 'echo b >>/mnt/file'
 expect b node2 'cat /mnt/file'

@@ -24,6 +24,7 @@ wait_until 10 node2 'grep -qx a /run/first'
 wait_until 10 node4 'grep -qx b /run/second'
 
 node4 'cat /mnt/first </dev/null >/run/late 2>&1 &'
-wait_until 10 node4 'grep -qx a /run/late'
+wait_until 10 node4 'grep -qx a /run/late ||
+  { echo blocked in $(grep -hos dlm_wait_for_lock_mastery /proc/$(pidof -s cat)/stack | sort -u); false; }'
 # With such an entry, node2 would hang as well, once it has purged the resource.
 refuse node2 'grep BLK /sys/kernel/debug/o2dlm/*/mle_state'

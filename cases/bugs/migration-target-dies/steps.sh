@@ -19,7 +19,8 @@ sleep 65 # the heartbeat timeout, and the recovery
 wait_until 10 node1 'test -s /run/umount'
 expect success node1 'cat /run/umount'
 node4 '(flock -n -E 75 /mnt/lock true; echo "status $?") </dev/null >/run/answer 2>&1 &'
-wait_until 10 node4 'test -s /run/answer'
+wait_until 10 node4 'test -s /run/answer ||
+  { echo blocked in $(grep -hos __dlm_wait_on_lockres_flags /proc/$(pidof -s flock)/stack | sort -u); false; }'
 expect 'status 75' node4 'cat /run/answer' # 0 would mean that both nodes have the lock
 node3 'xargs kill </run/holder'
 node4 'flock /mnt/lock xargs kill </run/holder'
