@@ -54,10 +54,11 @@ void record_changed_files(const fs::path& kernel_dir) {
                         fmt::format("{}", fmt::join(files_changed_in_git_tree(tree), "\n")));
 }
 
-std::vector<std::string> changed_files_of(const KernelBuild& build) {
-  std::vector<std::string> out = split_lines(read_file_or_empty(build.dir / kChangedFilesName));
-  for (const nlohmann::json& file : build.info.value("changed_files", nlohmann::json::array()))
-    out.push_back(file);
+std::vector<std::string> changed_files_of(const fs::path& kernel_dir) {
+  const nlohmann::json info = try_parse_json(read_file_or_empty(kernel_dir / "build.json"));
+  if (!info.is_object()) return {};
+  std::vector<std::string> out = split_lines(read_file_or_empty(kernel_dir / kChangedFilesName));
+  for (const nlohmann::json& file : info.value("changed_files", nlohmann::json::array())) out.push_back(file);
   return out;
 }
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "kernel/builds.h"
+#include "base/fd.h"
 
 namespace o2lab {
 
@@ -13,6 +13,6 @@ namespace o2lab {
 /// or remote run sees the same ones. Changes are edits, and commits that no tag and no remote branch has.
 void record_changed_files(const fs::path& kernel_dir);
 /// Returns the stored files, and those of the patches that are not the lab's fixes or membership patches.
-std::vector<std::string> changed_files_of(const KernelBuild& build);
+std::vector<std::string> changed_files_of(const fs::path& kernel_dir);
 
 }  // namespace o2lab

@@ -3,6 +3,8 @@
 
 #include <gmock/gmock.h>
 
+#include <nlohmann/json.hpp>
+
 #include "base/process.h"
 #include "base/temporary_dir.h"
 
@@ -24,10 +26,7 @@ class ChangedFiles : public testing::Test {
 change() { echo x >>$1; git -c user.name=a -c user.email=a@example.org commit -qam $1; }; )";
     EXPECT_EQ(run_program({"sh", "-c", kPrologue + script, tree_}, Deadline::in_host_time(1min)).err, "");
     record_changed_files(dir_.path());
-    KernelBuild build;
-    build.dir = dir_.path();
-    build.info = nlohmann::json::object();
-    return changed_files_of(build);
+    return changed_files_of(dir_.path());
   }
 
   const TemporaryDir dir_{testing::TempDir()};
