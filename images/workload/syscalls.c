@@ -98,7 +98,7 @@ static long run_by_signature(const struct syscall_row* row, const struct argumen
 
 /* Returns 0 or the errno. */
 static int run_call(int count, char** words) {
-  const struct syscall_row* const tables[] = {data_syscalls, inode_syscalls, ioctl_syscalls, volume_syscalls};
+  const struct syscall_row* const tables[] = {data_syscalls, inode_syscalls, ioctl_syscalls, lock_syscalls, volume_syscalls};
   use_compat_ioctl = count > 1 && strcmp(words[0], "compat") == 0;
   const struct arguments in = {count - 1 - use_compat_ioctl, words + 1 + use_compat_ioctl};
   const char* name = count > 0 ? in.words[-1] : "";

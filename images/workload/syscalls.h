@@ -28,6 +28,7 @@ struct syscall_row {
 extern const struct syscall_row data_syscalls[];
 extern const struct syscall_row inode_syscalls[];
 extern const struct syscall_row ioctl_syscalls[];
+extern const struct syscall_row lock_syscalls[];
 extern const struct syscall_row volume_syscalls[];
 
 /* Page-aligned, and below 4 GiB in a static program, so that 32-bit calls can use it. */

@@ -2,6 +2,7 @@
 /* Converts the words of a line of `o2work syscalls` to texts, numbers and descriptors. */
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/dlmconstants.h>
 #include <linux/fiemap.h>
 #include <linux/fs.h>
 #include <linux/quota.h>
@@ -42,6 +43,12 @@ static const struct {
     NAMED(FS_IMMUTABLE_FL), NAMED(FS_APPEND_FL), NAMED(FS_NOATIME_FL), NAMED(FS_SYNC_FL), NAMED(FS_DIRSYNC_FL),
     NAMED(MS_RDONLY), NAMED(MS_REMOUNT), NAMED(MS_STRICTATIME), NAMED(MS_NOATIME), NAMED(MS_SYNCHRONOUS),
     NAMED(MS_DIRSYNC), NAMED(USRQUOTA), NAMED(GRPQUOTA), NAMED(FITRIM), NAMED(FIFREEZE), NAMED(FS_IOC_FIEMAP),
+    NAMED(FITHAW), NAMED(FS_JOURNAL_DATA_FL), NAMED(FS_TOPDIR_FL), NAMED(F_RDLCK), NAMED(F_WRLCK), NAMED(F_UNLCK),
+    NAMED(F_GETLK), NAMED(F_SETLK), NAMED(F_SETLKW), NAMED(F_OFD_SETLK),
+    {"NL", DLM_LOCK_NL}, {"CR", DLM_LOCK_CR}, {"CW", DLM_LOCK_CW}, {"PR", DLM_LOCK_PR}, {"PW", DLM_LOCK_PW}, {"EX", DLM_LOCK_EX},
+    {"NOQUEUE", DLM_LKF_NOQUEUE}, {"NOQUEUEBAST", DLM_LKF_NOQUEUEBAST}, {"VALBLK", DLM_LKF_VALBLK},
+    {"IVVALBLK", DLM_LKF_IVVALBLK}, {"CANCEL", DLM_LKF_CANCEL}, {"QUECVT", DLM_LKF_QUECVT},
+    {"CONVDEADLK", DLM_LKF_CONVDEADLK}, {"ALTPR", DLM_LKF_ALTPR}, {"ALTCW", DLM_LKF_ALTCW},
     /* From fs/ocfs2/ocfs2_ioctl.h, which no package installs. */
     {"RESVSP", 0x40305828}, {"UNRESVSP", 0x40305829}, {"RESVSP64", 0x4030582a}, {"UNRESVSP64", 0x4030582b},
     {"GROUP_EXTEND", 0x40046f01}, {"GROUP_ADD", 0x40186f02}, {"GROUP_ADD64", 0x40186f03},

@@ -37,6 +37,7 @@ static long report_statfs(const struct arguments* in) {
   }
   report(" magic=%#lx block=%ld blocks=%lu free=%lu name_max=%ld fsid=%x:%x", s.f_type, s.f_bsize, s.f_blocks, s.f_bfree,
          s.f_namelen, s.f_fsid.__val[0], s.f_fsid.__val[1]);
+  report(" inodes=%lu", s.f_files - s.f_ffree);
   return 0;
 }
 
@@ -106,11 +107,12 @@ static long get_next_quota(const struct arguments* in) {
   return report_quota(in, Q_GETNEXTQUOTA);
 }
 
+/* A negative number of inodes leaves their limit alone, which GFS2 does not have. */
 static long set_quota(const struct arguments* in) {
   struct if_dqblk q = {.dqb_bhardlimit = (uint64_t)number_argument(in, 3),
                        .dqb_ihardlimit = (uint64_t)number_argument(in, 4),
                        .dqb_bsoftlimit = (uint64_t)number_or(in, 5, 0),
-                       .dqb_valid = QIF_LIMITS};
+                       .dqb_valid = number_argument(in, 4) < 0 ? QIF_BLIMITS : QIF_LIMITS};
   return call_quotactl(in, Q_SETQUOTA, number_argument(in, 2), &q);
 }
 
