@@ -3,6 +3,8 @@
 // of comparing the file system's name.
 #pragma once
 
+#include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -31,6 +33,20 @@ struct FileSystemTraits {
   bool keeps_orphans_of_dead_nodes = false;
   /// What fsck inspects to find deleted files that still occupy space, for audit reports.
   std::string orphan_location{};
+  /// How often a node adds its changes to the quota file of the volume, by default.
+  Duration quota_sync_period{};
+  /// What cases may use or expect on this file system, but not on every other (cases/fs/calls/README.md).
+  std::set<std::string> abilities{};
+  /// Cases name features and mount options as OCFS2 does. These are the mount options that replace them. An
+  /// empty one means that there is no such choice.
+  std::map<std::string, std::string> equivalent_options{};
+
+  /// Returns whether `ability` is one of the abilities, or the name. Throws ErrorKind::input if that is true
+  /// for no file system, so that a typing error cannot disable a check.
+  bool has(const std::string& ability) const;
+  /// Returns the mount options for a volume that a case describes with these features and options.
+  std::vector<std::string> mount_options_for(const std::vector<std::string>& features,
+                                             const std::vector<std::string>& options) const;
 };
 
 const std::vector<FileSystemTraits>& all_file_systems();

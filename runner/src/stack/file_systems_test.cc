@@ -29,5 +29,20 @@ TEST(FileSystemTable, RejectsAnUnknownNameAndListsTheValidOnes) {
   EXPECT_THROW(file_system_named("xfs"), Error);
 }
 
+TEST(FileSystemTable, RejectsAnAbilityThatNoFileSystemHas) {
+  EXPECT_TRUE(file_system_named("ocfs2").has("reflink"));
+  EXPECT_FALSE(file_system_named("gfs2").has("reflink"));
+  EXPECT_TRUE(file_system_named("gfs2").has("gfs2"));
+  EXPECT_THROW(file_system_named("gfs2").has("reflinks"), Error);
+}
+
+TEST(FileSystemTable, TranslatesFeaturesAndOptionsToMountOptions) {
+  const std::vector<std::string> features{"refcount", "usrquota", "grpquota"};
+  const std::vector<std::string> options{"barrier=1", "nointr", "commit=60"};
+  EXPECT_EQ(file_system_named("ocfs2").mount_options_for(features, options), options);
+  EXPECT_THAT(file_system_named("gfs2").mount_options_for(features, options),
+              testing::ElementsAre("quota=on", "commit=60"));
+}
+
 }  // namespace file_systems_test
 }  // namespace o2lab
