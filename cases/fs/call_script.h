@@ -7,6 +7,7 @@
 
 #include "base/fd.h"
 #include "base/paths.h"
+#include "fs/call_conditions.h"
 #include "fs/call_expectation.h"
 #include "fs/program_volume.h"
 
@@ -19,9 +20,7 @@ class CallScript {
 
   /// Runs the file calls/NAME.calls, and checks each of its volumes with fsck.
   void run(const std::string& name) {
-    file_ = name + ".calls";
-    lines_ = split_lines(read_file(repository_root() / "cases/fs/calls" / file_));
-    run_lines(0, lines_.size());
+    run_file(name);
     finish_volume();
   }
 
@@ -36,6 +35,14 @@ class CallScript {
     std::unique_ptr<RemoteProcess> process;  // declared last, because its thread uses the results
   };
 
+  void run_file(const std::string& name) {
+    file_ = name + ".calls";
+    lines_ = lines_for_file_system(file_, read_file(repository_root() / "cases/fs/calls" / file_),
+                                   file_system_of(lab_.topology()));
+    run_lines(0, lines_.size());
+    flush();
+  }
+
   [[noreturn]] void refuse(size_t line, const std::string& reason) const {
     fail(ErrorKind::input, "{}:{}: {}", file_, line + 1, reason);
   }
@@ -44,12 +51,9 @@ class CallScript {
     return fmt::format("{}", fmt::join(words, " "));
   }
 
-  /// Returns the words of a line with the values of its variables, and advances `line` to its last
-  /// continuation.
-  std::vector<std::string> words_at(size_t& line) const {
-    std::string text = trimmed(lines_[line]);
-    if (text.starts_with('#')) return {};
-    while (text.ends_with(" |") && line + 1 < lines_.size()) text += " " + trimmed(lines_[++line]);
+  /// Returns the words of a line with the values of its variables.
+  std::vector<std::string> words_at(size_t line) const {
+    std::string text = lines_[line];
     for (size_t at = 0; (at = text.find('$', at)) != std::string::npos;) {
       const size_t end = std::min(text.find_first_not_of("abcdefghijklmnopqrstuvwxyz_", at + 1), text.size());
       const auto variable = variables_.find(text.substr(at + 1, end - at - 1));
@@ -62,7 +66,7 @@ class CallScript {
   /// Returns the line of the `else` or `end` that closes the block after `start`.
   size_t end_of_block(size_t start) const {
     for (size_t line = start + 1, depth = 1; line < lines_.size(); ++line) {
-      const std::string text = trimmed(lines_[line]);
+      const std::string& text = lines_[line];
       if (text.starts_with("for ") || text.starts_with("unless ")) ++depth;
       if ((text == "end" && --depth == 0) || (text == "else" && depth == 1)) return line;
     }
@@ -94,13 +98,13 @@ class CallScript {
     std::string step = fmt::format("{}:{}", file_, line + 1);
     if (!loop_items_.empty()) step += fmt::format(" ({})", fmt::join(loop_items_, ", "));
     return std::any_of(words.begin(), limit,
-                       [&](const std::string& bug) { return avoid_known_bug(lab_, bug, step); });
+                       [&](const std::string& bug) { return avoid_bug_of_file_system(lab_, bug, step); });
   }
 
   /// Returns the last line of the block, as run_loop() does.
   size_t run_unless(size_t line, const std::vector<std::string>& words) {
     const size_t middle = end_of_block(line);
-    const size_t end = trimmed(lines_[middle]) == "else" ? end_of_block(middle) : middle;
+    const size_t end = lines_[middle] == "else" ? end_of_block(middle) : middle;
     const bool is_omitted =
         std::ranges::any_of(split_at(joined(std::span(words).subspan(1)), '|'),
                             [&](const std::string& one) { return omits_block(line, one); });
@@ -143,8 +147,20 @@ class CallScript {
       add_calls(line, {"nodes", "enter", variables_["dir"]});
     } else if (words[0] == "fail" && words.size() == 5) {
       fail_requests(line, words);
-    } else if (words[0] == "remount") {
-      add_calls(line, {rest, "umount", ProgramVolume::path()});
+    } else if (words[0] == "include") {
+      const std::pair outer(file_, lines_);
+      run_file(rest);
+      std::tie(file_, lines_) = outer;
+    } else if (words[0] == "delay-writes") {
+      faults_.push_back(lab_.fault_disk(lab_.nodes(), disk_delay(100ms).writes().of_volume(kFuzzDisk)));
+    } else if (words[0] == "kill") {
+      volume_->kill(node_number(line, rest));
+      executors_.erase(node_number(line, rest));
+    } else if (words[0] == "remount" || words[0] == "mount") {
+      if (words[0] == "remount") {
+        prepare_unmount(line);
+        add_calls(line, {rest, "umount", ProgramVolume::path()});
+      }
       flush();
       volume_->mount(node_number(line, rest));
       add_calls(line, {rest, "enter", variables_["dir"]});
@@ -181,9 +197,17 @@ class CallScript {
     variables_["dev"] = o2cb_script::device(kFuzzDisk);
   }
 
+  /// With this bug, an unmount can wait for as long as another node caches a deleted inode.
+  void prepare_unmount(size_t line) {
+    if (volume_->nodes() > 1 &&
+        volume_->avoids("gfs2-umount-hangs-after-unlink", "an unmount beside cached inodes"))
+      add_calls(line, {"nodes", "put", "/proc/sys/vm/drop_caches", "2"});
+  }
+
   void finish_volume() {
     if (!volume_) return;
     add_calls(lines_.size() - 1, {"nodes", "enter", "/"});
+    prepare_unmount(lines_.size() - 1);
     flush();
     std::exchange(checks_for_leaks_, false) ? volume_->check_and_remove_all() : volume_->unmount_and_check();
     volume_.reset();

@@ -3,6 +3,7 @@
 #include "bugs/kernel_bugs.h"
 #include "campaign/fuzz_case.h"
 #include "fuzz/replay.h"
+#include "stack/file_systems.h"
 
 namespace o2lab {
 namespace fuzz_cases {
@@ -47,16 +48,16 @@ void run_fixed_programs(Lab& lab, int programs_per_volume) {
   // A missing update of a time shows only if the kernel's clock has ticked since the previous update. The old
   // time that set-mtime sets does not depend on that.
   const KnownFuzzBug recent_times{.bug = "recent-times",
-                                  .file_system = "ocfs2",
+                                  .file_system = lab.spec().file_system,
                                   .symptom = "(stale|wrong)-[mc]time",
                                   .detail = R"( [+-]?[0-9]{1,4}\.[0-9]{3} s )"};
-  expect_optional_calls_to_work(lab);
+  if (file_system_of(lab.topology()).has("reflink")) expect_optional_calls_to_work(lab);
   fuzz_in_case(lab, {.seed = 1, .volumes = 6, .ignored = {recent_times}},
                {.mix = mix, .programs_per_volume = programs_per_volume});
 }
 
 LAB_CASE(
-    Fuzz, FixedProgramsMatchTheModel, OnFileSystem("ocfs2"), ForFuzzing(),
+    Fuzz, FixedProgramsMatchTheModel, ForFuzzing(),
     Guards("a fixed set of random programs gives the results of a POSIX file system on several formats")) {
   run_fixed_programs(lab, 2);
 }

@@ -16,23 +16,38 @@
 #include "fuzz/replay.h"
 #include "judge/audit.h"
 #include "judge/bug_effects.h"
+#include "stack/file_systems.h"
 
 namespace o2lab {
+
+/// Like avoid_known_bug(), but ignores a bug whose reproducer runs on another file system.
+inline bool avoid_bug_of_file_system(Lab& lab, const std::string& id, const std::string& step) {
+  for (const Bug& bug : possible_bugs_of(lab)) {
+    if (bug.id != id) continue;
+    const RegisteredCase* reproducer = find_case(bug.case_name);
+    return (reproducer == nullptr || reproducer->spec.file_system == lab.spec().file_system) &&
+           avoid_known_bug(lab, id, step);
+  }
+  return false;
+}
 
 /// A mounted volume on the second disk of a case with ForFuzzing(). The fuzzer's model checks every result.
 /// Unlike in a random program, no call may run out of space or be refused as unsupported.
 class ProgramVolume {
  public:
-  /// `format` is the first line of a program after "volume ocfs2".
+  /// `format` is the first line of a program after "volume ocfs2". Another file system gets its equivalent.
   ProgramVolume(Lab& lab, const std::string& format)
-      : lab_(lab), target_(lab), volume_(parse_fuzz_program("volume ocfs2 " + format).volume) {
+      : lab_(lab), target_(lab), volume_(parse_format(file_system_of(lab.topology()), format)) {
     report(target_.start_volume(volume_));
   }
 
   static std::string path() { return o2cb_script::mount_point(kFuzzDisk); }
   const fs::path& disk() const { return lab_.cluster().disk(kFuzzDisk).path(); }
 
-  bool avoids(const std::string& bug, const std::string& step) { return avoid_known_bug(lab_, bug, step); }
+  bool avoids(const std::string& bug, const std::string& step) {
+    return avoid_bug_of_file_system(lab_, bug, step);
+  }
+  bool has(const std::string& ability) const { return file_system_of(lab_.topology()).has(ability); }
 
   /// Excuses the fsck codes in the symptom of this bug, if the kernel may have the bug.
   void excuse_fsck_codes_of(const std::string& id) {
@@ -86,6 +101,8 @@ class ProgramVolume {
 
   int nodes() const { return volume_.nodes; }
   void mount(int node) { call({.node = node, .kind = Op::mount}); }
+  /// Kills the node and boots it again, without mounting the volume.
+  void kill(int node) { call({.node = node, .kind = Op::kill}); }
 
   /// Loses all writes that were not flushed, and mounts the volume again. Needs a volume with one node.
   void cut_power() {
@@ -101,6 +118,7 @@ class ProgramVolume {
     call({.kind = Op::empty_volume});
     lab_.node(1).sh("mkdir " + path() + "/lost+found");
     unmount_and_check();
+    if (has("fsck-finds-leaks")) return;
     static const Pattern counts(
         R"(Bitmap Total: (\d+) +Used: (\d+)[\s\S]*Clusters per Group: (\d+) +Bits per Cluster: (\d+))");
     for (int slot = 0; slot < volume_.nodes; ++slot) {
@@ -122,6 +140,13 @@ class ProgramVolume {
   }
 
  private:
+  static FuzzVolume parse_format(const FileSystemTraits& traits, const std::string& format) {
+    FuzzVolume out = parse_fuzz_program(fmt::format("volume {} {}", traits.name, format)).volume;
+    out.options = traits.mount_options_for(out.features, out.options);
+    if (!traits.has("mkfs-features")) out.features.clear();
+    return out;
+  }
+
   void call(const FuzzOperation& operation) {
     const FuzzCall one{operation};
     std::vector<FuzzCallResult> results;

@@ -17,7 +17,8 @@ struct CoherencyTest {
   /// Shell commands that print the state. They run on node 2 before the change, and on both nodes after the
   /// change.
   const char* inspect;
-  const char* expected;  ///< expected output of `inspect` after the change
+  const char* expected;           ///< expected output of `inspect` after the change
+  const char* ability = nullptr;  ///< what the file system needs for this change; see FileSystemTraits
 };
 
 // The commands are written for sh, because starting bash for each of them is slow under emulation.
@@ -39,6 +40,7 @@ void expect_changes_visible_on_other_node(Lab& lab, const std::vector<CoherencyT
                             fmt::format("set -f; echo -n $(set +ef; exec 2>&1; {})", change.inspect));
   };
   for (const CoherencyTest& change : changes) {
+    if (change.ability != nullptr && !file_system_of(lab.topology()).has(change.ability)) continue;
     lab.step(change.name);
     try {
       run_in_directory(1, change, change.prepare);
@@ -55,9 +57,8 @@ void expect_changes_visible_on_other_node(Lab& lab, const std::vector<CoherencyT
   }
 }
 
-// This case is limited to OCFS2, because GFS2 never accepts an earlier atime from another node.
 LAB_CASE(
-    SharedChanges, RightsAndTimes, OnFileSystem("ocfs2"), Nodes(2),
+    SharedChanges, RightsAndTimes, Nodes(2),
     Guards(
         "permissions, owners, ACLs, flags and timestamps that one node changes take effect on the other node immediately")) {
   expect_changes_visible_on_other_node(
@@ -71,7 +72,9 @@ LAB_CASE(
        {"setuid after a write", ">f; chmod 4777 f", "as_user sh -c 'echo >>f'", "stat -c %a f", "777"},
        {"immutable", ">f", "chattr +i f", ": <f; may eval '>>f'", "no"},
        {"times", ">f", "touch -md @5000000000.123456789 f; touch -ad @1000.5 f", "stat -c '%.Y %.1X' f",
-        "5000000000.123456789 1000.5"},
+        "5000000000.123456789 1000.5", "earlier-atime"},
+       {"later times", ">f", "touch -d @5000000000.5 f", "stat -c '%.1Y %.1X' f",
+        "5000000000.5 5000000000.5"},
        {"time of a write", "seq 2000 >f; touch -d @1 f", "echo 1<>f", "find f -newermt @2", "f"},
        {"time of a directory", "touch -d @1 .", ">f", "find . -type d -newermt @2", "."},
        {"size above 4 GiB", "seq 2000 >f", "truncate -s 5G f; echo end >>f", "stat -c %s f; tail -c 4 f",
@@ -79,7 +82,7 @@ LAB_CASE(
 }
 
 LAB_CASE(
-    SharedChanges, NamesAndAttributes, OnFileSystem("ocfs2"), Nodes(2),
+    SharedChanges, NamesAndAttributes, Nodes(2),
     Guards(
         "names and extended attributes that one node creates, replaces or removes are visible on the other node immediately")) {
   expect_changes_visible_on_other_node(
@@ -107,7 +110,8 @@ LAB_CASE(
        {"indexed attributes", ">f; attributes f old $(seq 300)", "attributes f new $(seq 101 600)",
         "getfattr -d f | cut -sd= -f2 | sort | uniq -c", "500 \"new\" 100 \"old\""},
        {"attribute of a snapshot", "seq 2000 >f; attributes f $(printf %09000d 1) a; o2work call reflink f g",
-        "attributes g $(printf %09000d 2) a", "getfattr --only-values -n user.a f g | tr -s 0", "0102"}});
+        "attributes g $(printf %09000d 2) a", "getfattr --only-values -n user.a f g | tr -s 0", "0102",
+        "reflink"}});
 }
 
 /// Changes to file content. `o2work runs` prints each run of equal bytes as COUNT*HEX; 0x61 is "a" and 0x62
@@ -137,16 +141,17 @@ const std::vector<CoherencyTest> kContentChanges{
      "io '-d f' 'r 0 192k' 'fpunch 64k 64k' 'w -S 0x62 64k 4k'", "o2work runs f",
      "65536*61 4096*62 61440*00 68928*61"},
     {"write to a clone", "io f 'w -S 0x61 0 200000'; io g 'reflink f'", "io g 'w -S 0x62 90000 10'",
-     "o2work runs f g", "200000*61 90000*61 10*62 109990*61"},
+     "o2work runs f g", "200000*61 90000*61 10*62 109990*61", "reflink"},
     {"write to the original", "io f 'w -S 0x61 0 200000'", "o2work call reflink f g; io f 'w -S 0x62 0 10'",
-     "o2work runs f g", "10*62 199990*61 200000*61"},
+     "o2work runs f g", "10*62 199990*61 200000*61", "reflink"},
     {"direct write to a clone", "io f 'w -S 0x61 0 200000'; io g 'reflink f'", "io '-d g' 'w -S 0x62 0 4096'",
-     "o2work runs f g", "200000*61 4096*62 195904*61"},
+     "o2work runs f g", "200000*61 4096*62 195904*61", "reflink"},
     {"mapped write to a clone", "io f 'w -S 0x61 0 200000'; io g 'reflink f'",
-     "io g 'mmap -w 0 4096' 'mwrite -S 0x62 0 10'", "o2work runs f g", "200000*61 10*62 199990*61"},
+     "io g 'mmap -w 0 4096' 'mwrite -S 0x62 0 10'", "o2work runs f g", "200000*61 10*62 199990*61",
+     "reflink"},
     {"clones cut and punched", "io f 'w -S 0x61 0 200000'; io g 'reflink f'; io h 'reflink f'",
      "io g 't 5000'; io h 'fpunch 70000 90000'", "o2work runs h g f",
-     "70000*61 90000*00 40000*61 5000*61 200000*61"}};
+     "70000*61 90000*00 40000*61 5000*61 200000*61", "reflink"}};
 
 void expect_content_changes_visible_on_other_node(Lab& lab, const UsedDisk& disk) {
   mount_used_disk(lab, disk);
@@ -156,7 +161,7 @@ void expect_content_changes_visible_on_other_node(Lab& lab, const UsedDisk& disk
 }
 
 LAB_CASE(
-    SharedChanges, Content, OnFileSystem("ocfs2"), Nodes(2), Until(Ready::o2cb),
+    SharedChanges, Content, Nodes(2), Until(Ready::o2cb),
     Guards(
         "each method of changing a file or its clone changes only the intended bytes, and exposes no stale data from the disk")) {
   expect_content_changes_visible_on_other_node(lab, {.cluster = 65536});
@@ -169,7 +174,7 @@ LAB_CASE(SharedChanges, ContentOnSmallBlocks, OnFileSystem("ocfs2"), NotOnStorag
 }
 
 LAB_CASE(
-    SharedChanges, PagesUnderWriteback, OnFileSystem("ocfs2"), Nodes(2), Until(Ready::o2cb),
+    SharedChanges, PagesUnderWriteback, Nodes(2), Until(Ready::o2cb),
     Guards(
         "a node releases the lock on a file only after its pages are written and invalidated, however slow its disk is")) {
   // The volume is mounted with data=writeback, because with data=ordered a journal commit would write the

@@ -3,6 +3,7 @@
 // node compares the files with their expected state, while its caches still hold what it read earlier.
 #include "base/strings.h"
 #include "fuzz/lockstep_generator.h"
+#include "fuzz/program_style.h"
 #include "fuzz/replay.h"
 #include "used_disk.h"
 
@@ -39,7 +40,8 @@ next-program
 /// Runs the operations of `prologue`, and then `steps` random steps.
 void run_lockstep_workload(Lab& lab, const UsedDisk& disk, int steps, uint64_t seed,
                            const std::vector<FuzzOperation>& prologue = {}) {
-  FuzzVolume volume{.nodes = static_cast<int>(lab.nodes().size()),
+  FuzzVolume volume{.file_system = lab.spec().file_system,
+                    .nodes = static_cast<int>(lab.nodes().size()),
                     .block = disk.block,
                     .cluster = disk.cluster,
                     .features = split_at(disk.features, ','),
@@ -48,11 +50,14 @@ void run_lockstep_workload(Lab& lab, const UsedDisk& disk, int steps, uint64_t s
   mount_used_disk(lab, disk);
   FuzzProgram program = draw_lockstep_program(volume, steps, seed);
   program.operations.insert(program.operations.begin(), prologue.begin(), prologue.end());
+  if (!file_system_of(lab.topology()).has("reflink"))
+    std::erase_if(program.operations,
+                  [&](const FuzzOperation& one) { return !FuzzMix().allows(one.kind, volume); });
   run_fuzz_program_on_mounted_volume(lab, std::move(program));
 }
 
 LAB_CASE(
-    SharedFiles, NodesTakeTheSameTurnsEachTime, OnFileSystem("ocfs2"), NotOnStorage("4k"), Until(Ready::o2cb),
+    SharedFiles, NodesTakeTheSameTurnsEachTime, NotOnStorage("4k"), Until(Ready::o2cb),
     Guards(
         "every change that one node makes to a file, its clones, names and attributes is visible on the other nodes immediately")) {
   // The seed is fixed, because this case is part of the quick test selection, whose result must not depend on

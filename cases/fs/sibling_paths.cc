@@ -14,7 +14,10 @@ namespace sibling_path_cases {
 void add_power_cut_after(ProgramVolume& volume, const std::string& change, const std::string& sync = "") {
   // durability.calls has buffered writes with O_SYNC and O_DSYNC, which work despite this bug.
   const bool needs_fsync = contains(change, " sync=") && volume.avoids("dsync-write-lost", change);
-  volume.add("node1 {}\n{}power-cut lose-percent=100", change, needs_fsync ? "node1 fsync a\n" : sync);
+  const int lost_percent =
+      volume.avoids("gfs2-sync-skips-cache-flush", "the loss of the disk's cache") ? 0 : 100;
+  volume.add("node1 {}\n{}power-cut lose-percent={}", change, needs_fsync ? "node1 fsync a\n" : sync,
+             lost_percent);
 }
 
 void sync_each_change(ProgramVolume& volume, bool data_only) {
@@ -32,6 +35,8 @@ void sync_each_change(ProgramVolume& volume, bool data_only) {
         "punch a offset=4096 length=4096", "truncate a size=20500",
         "reflink b source=a\nnode1 syncfs\nnode1 mmap-write a length=100 byte=11",
         "clone-range a source=b length=4096"}) {
+    if (contains(change, " source=") && !volume.has("reflink")) continue;
+    if (contains(change, "mmap-write") && volume.avoids("gfs2-fdatasync-loses-mmap-write", change)) continue;
     const bool needs_syncfs =
         contains(change, "direct-write") &&
         volume.avoids("fdatasync-loses-direct-write", fmt::format("{} after {}", name, first_line(change)));
@@ -67,7 +72,7 @@ void sync_without_commit(ProgramVolume& volume) {
 }
 
 LAB_CASE(
-    SyncCalls, EachChangeSurvivesAPowerCut, OnFileSystem("ocfs2"), ForFuzzing(),
+    SyncCalls, EachChangeSurvivesAPowerCut, ForFuzzing(),
     Guards(
         "every kind of change to a file's data or size survives a power cut after fsync and after fdatasync")) {
   {
@@ -211,7 +216,7 @@ void hand_over_with_other_options(Lab& lab, int stride) {
 }
 
 LAB_CASE(
-    SharedChanges, EachHandoverWithOtherOptions, OnFileSystem("ocfs2"), ForFuzzing(),
+    SharedChanges, EachHandoverWithOtherOptions, ForFuzzing(),
     Guards(
         "with data=writeback, coherency=buffered and a slow disk, a node that reads or writes a file sees the other node's last write")) {
   hand_over_with_other_options(lab, 3);

@@ -3,6 +3,7 @@
 // numbers.
 #include <gtest/gtest.h>
 
+#include "fs/call_expectation.h"
 #include "same_data.h"
 #include "used_disk.h"
 
@@ -19,25 +20,34 @@ std::string write_as_user(Node& node, const std::string& file, int kib) {
 }
 
 LAB_CASE(
-    SharedVolume, QuotasCountForAllNodes, Nodes(2), Until(Ready::heartbeat),
-    FormattedBy("--fs-features=usrquota,grpquota"),
+    SharedVolume, QuotasCountForAllNodes, Nodes(2), Until(Ready::o2cb),
     Guards(
         "all nodes agree on the total space that a user occupies, and no node lets the user exceed the limit")) {
-  for (Node* node : lab.nodes()) {
-    node->sh(o2cb_script::mount(0) + " -o usrquota,grpquota", 120s);
-    node->sh("quotaon /mnt");
-  }
-  lab.node(1).sh("mkdir /mnt/users && chmod 777 /mnt/users && setquota -u 1001 0 4096 0 0 /mnt");
+  const FileSystemTraits& traits = file_system_of(lab.topology());
+  mount_used_disk(lab, {.features = "usrquota,grpquota", .mount_options = "usrquota,grpquota"});
+  if (traits.has("quotaon"))
+    for (Node* node : lab.nodes()) node->sh("quotaon /mnt");
+  const int metadata_kib = traits.has("counts-metadata") ? 64 : 0;  // at most, for inodes and indirect blocks
+  lab.node(1).sh(
+      fmt::format("mkdir -m 777 /mnt/users && setquota -u 1001 0 {} 0 0 /mnt", 4096 + metadata_kib));
   const auto wait_for_usage = [&](int kib) {
     for (Node* node : lab.nodes())
-      // Each node publishes its usage through the global quota file every ten seconds.
+      // Each node publishes its usage through the global quota file periodically.
       lab.hub().wait(
-          fmt::format("{} to count {} KiB for the user", node->name(), kib), Deadline::in(60s),
+          fmt::format("{} to count {} KiB for the user", node->name(), kib),
+          Deadline::in(traits.quota_sync_period + 50s),
           [&] {
-            const std::string seen = node->sh("repquota -nu /mnt | awk '$1 == \"#1001\" { print $3 }'");
-            return PredicateResult{seen == fmt::format("{}\n", kib), seen};
+            const std::string seen = node->sh(
+                fmt::format("echo getquota {} USRQUOTA 1001 | o2work syscalls", o2cb_script::device(0)));
+            CallVariables unused;
+            return PredicateResult{
+                CallResult(seen)
+                    .unmet({fmt::format("bytes>={}k", kib), fmt::format("bytes<={}k", kib + metadata_kib)},
+                           unused)
+                    .empty(),
+                seen};
           },
-          2s, WaitHub::Ask::polled);
+          traits.quota_sync_period / 5, WaitHub::Ask::polled);
   };
   for (Node* node : lab.nodes()) EXPECT_EQ(write_as_user(*node, node->name(), 2048), "");
   wait_for_usage(4096);

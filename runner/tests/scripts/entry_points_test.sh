@@ -50,7 +50,7 @@ check_empty 'each case of the table exists' < <(grep -v '^fuzz:' "$tmp/checks" |
 check_empty 'each operation of the table exists' < <(sed -n 's/^fuzz://p' "$tmp/checks" | while read -r name; do
   grep -qF ", \"$name\", " "$repository/runner/src/fuzz/operation.cc" || echo "$name"
 done)
-check_empty 'each bug of the call scripts exists' < <(grep -hvE '^ *#' "$repository"/cases/fs/calls/*.calls |
+check_empty 'each bug of the call scripts exists' < <(grep -hvE '^ *#' "$repository"/cases/fs/calls/*.calls | sed -E 's/\[[!a-z0-9-]+\] //g' |
   awk '$1 == "unless" || ($1 == "for" && $2 == "bug") || continues {
     continues = $NF == "|"
     for (i = 1; i <= NF; i++) if (($1 == "unless" && i == 2) || ($1 == "for" && $(i - 1) == "in") || $(i - 1) == "|" || ($i ~ /-/ && i == 1)) print $i
