@@ -30,7 +30,7 @@ rows_of() { # ONLY_DEFAULT RUN_DIRECTORY…
     | select((.verdict == "pass" or .expected_failure) and .attempts == 1 and .facts.node_cpu_seconds and (.facts.used_kvm | not))
     | select(.suite | IN("Suite", "Bug", "Reproducer", "Sweep") | not)
     | select(.suite != "Script" or (.name | ascii_downcase | IN($scripts | splits("\n"))))
-    | select("\(.suite).\(.name)" | test("^Fuzz[.](Search|Replay)|/") | not)]
+    | select("\(.suite).\(.name)" | test("^Fuzz[.](Search|Replay)|/(?!dlm_gfs2$)") | not)]
   | group_by([.suite, .name])[]
   | ["\(.[0].suite).\(.[0].name)", .[0].nodes, (map(.duration_ns / 1e9) | median), (map(.facts.node_cpu_seconds) | median)] | @tsv
   ' "${runs[@]/%//results.json}"

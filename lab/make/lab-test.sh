@@ -16,23 +16,24 @@ die() {
   exit 2
 }
 
-is_full_ci_run() { [[ -n ${O2LAB_CI:-} && $target == lab-test && -z $stack && $pattern_count == 0 ]]; }
+is_full_ci_run() { [[ -n ${O2LAB_CI:-} && $target == lab-test && -z $stack && $file_system == ocfs2 && $pattern_count == 0 ]]; }
 
 # Only this project's CI has a time limit. A user's run may take any time, for example with ARGS="--repeat 20".
 options=() stack_cases=() limit=31536000
 if [[ -n ${O2LAB_CI:-} ]]; then limit=3000; fi
 case $stack in
-  '') ;;
+  '') [[ $file_system == ocfs2 ]] || options=(--fs "$file_system") ;;
   pacemaker) stack_cases=(--selection all 'FailoverStack.*' 'FailoverStackSbd.*' 'FencingStack.*' 'MountStack.*' 'AgentStack.*') ;;
   watch) stack_cases=(--selection all 'FailoverWatch.*' 'FailoverWatchSbd.*') ;;
   dlm | controld) options=(--selection all --stack "$stack" --fs "$file_system") ;;
   *) die "no such STACK=$stack; there are: pacemaker, watch, dlm, controld" ;;
 esac
 [[ $target-$stack != smoke-watch ]] || die 'the selection smoke has no cases for STACK=watch: use make lab-test STACK=watch'
-[[ $file_system == ocfs2 || $stack == dlm || $stack == controld ]] || die "FS=$file_system needs STACK=dlm"
+[[ $file_system == ocfs2 || -z $stack || $stack == dlm || $stack == controld ]] || die "FS=$file_system needs STACK=dlm, or no STACK"
 if [[ $target == smoke ]]; then
   options=(--selection smoke) stack_cases=()
-  if [[ -n $stack ]]; then options+=(--stack "$stack" --fs "$file_system"); fi
+  if [[ -n $stack ]]; then options+=(--stack "$stack"); fi
+  if [[ -n $stack || $file_system != ocfs2 ]]; then options+=(--fs "$file_system"); fi
 fi
 if ((pattern_count > 0)); then stack_cases=(); fi
 if [[ -n $stack ]]; then limit=10800; fi

@@ -7,6 +7,7 @@
 
 #include "base/error.h"
 #include "base/installed.h"
+#include "base/paths.h"
 #include "base/pattern.h"
 #include "base/strings.h"
 #include "base/user_text.h"
@@ -55,12 +56,12 @@ bool is_smoke_case(std::string_view name) {
   return std::ranges::count(kSmokeCases, name.substr(0, name.find('/'))) > 0;
 }
 
-}  // namespace
+constexpr const char* kGfs2SelectionTable = "cases/selection/gfs2.tsv";
 
-std::set<std::string> cases_omitted_from_lab_test(const fs::path& repository) {
-  const fs::path file = repository / "cases/selection/lab-test.tsv";
-  std::set<std::string> omitted;
-  if (std::error_code error; !fs::exists(file, error)) return omitted;
+/// Returns the cases for which a table names `selection` as the smallest one.
+std::set<std::string> cases_marked_in_table(const fs::path& file, std::string_view selection) {
+  std::set<std::string> marked;
+  if (std::error_code error; !fs::exists(file, error)) return marked;
   int number = 0;
   for (const std::string& line : split_lines(read_user_text_file(file))) {
     ++number;
@@ -69,8 +70,31 @@ std::set<std::string> cases_omitted_from_lab_test(const fs::path& repository) {
     if (words.size() < 2 || (words[1] != "lab-test" && words[1] != "standard"))
       fail(ErrorKind::input, "{}:{}: expected CASE, then lab-test or standard: correct or remove the line",
            file.native(), number);
-    if (words[1] == "standard") omitted.insert(words[0]);
+    if (words[1] == selection) marked.insert(words[0]);
   }
+  return marked;
+}
+
+/// Adds the nightly cases that the table of GFS2 names to the standard cases in `choice.patterns`. For
+/// lab-test, also removes the variants that the table omits.
+void apply_gfs2_table(CaseChoice& choice, const std::vector<std::string>& runnable) {
+  const std::set<std::string> added =
+      cases_marked_in_table(repository_root() / kGfs2SelectionTable, "lab-test");
+  for (const std::string& name : runnable)
+    if (added.contains(name) && std::ranges::count(choice.patterns, name) == 0)
+      choice.patterns.push_back(name);
+  if (choice.selection != "lab-test") return;
+  choice.omitted_variant_count = std::erase_if(choice.patterns, [&](const std::string& name) {
+    return contains(name, "/") && choice.omitted_from_lab_test.contains(name);
+  });
+}
+
+}  // namespace
+
+std::set<std::string> cases_omitted_from_lab_test(const fs::path& repository) {
+  std::set<std::string> omitted =
+      cases_marked_in_table(repository / "cases/selection/lab-test.tsv", "standard");
+  omitted.merge(cases_marked_in_table(repository / kGfs2SelectionTable, "standard"));
   return omitted;
 }
 
@@ -141,7 +165,7 @@ size_t count_omitted_cases(const CaseChoice& choice) {
   if (choice.selection != "lab-test") return 0;
   CaseChoice standard = choice;
   standard.selection = "standard";
-  return cases_selected_by(standard).size() - cases_selected_by(choice).size();
+  return cases_selected_by(standard).size() - cases_selected_by(choice).size() + choice.omitted_variant_count;
 }
 
 void report_omitted_cases(const CaseChoice& choice, std::string_view option) {
@@ -249,6 +273,8 @@ void select_cases_by_cluster_stack(CaseChoice& choice, const std::string& run_to
   }
   const std::vector<std::string> given = choice.patterns;
   choice.patterns = select_storage_variants(storages, stack_choice, given, !choice.excludes_nightly_cases());
+  if (given.empty() && !stack_choice.file_systems.empty() && choice.excludes_nightly_cases())
+    apply_gfs2_table(choice, select_storage_variants(storages, stack_choice, given, true));
   if (choice.selection != "smoke" || choice.patterns == given) return;
   // The patterns are now full names, which would run whatever the selection.
   std::erase_if(choice.patterns, [&](const std::string& name) {

@@ -22,11 +22,12 @@ struct CaseChoice {
   std::vector<std::string> storages = {};  ///< the values of --storage
   /// The standard cases that the selection lab-test leaves out; see cases_omitted_from_lab_test().
   std::set<std::string> omitted_from_lab_test = {};
+  size_t omitted_variant_count = 0;  ///< how many of them --fs has left out of `patterns`
 
   bool excludes_nightly_cases() const { return selection == "lab-test" || selection == "standard"; }
 };
 
-/// Returns the cases that cases/selection/lab-test.tsv marks as `standard`. A case that the table does not
+/// Returns the cases that the tables in cases/selection/ mark as `standard`. A case that they do not
 /// list, such as a new one, is part of lab-test, so a missing file omits nothing. Throws ErrorKind::input for
 /// a malformed line.
 std::set<std::string> cases_omitted_from_lab_test(const fs::path& repository);

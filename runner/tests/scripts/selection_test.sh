@@ -29,6 +29,15 @@ check 'a filter that only excludes cases keeps the selection' test "$(selected_b
 check 'the kernel debug has all standard cases' test "$(selected_by_run --kernel debug)" = "$(names --selection standard)"
 check 'another stack has all standard cases' test "$(names --selection lab-test --stack dlm)" = "$(names --selection standard --stack dlm)"
 
+marked_for_gfs2() { awk -v mark="$1" '$2 == mark { print $1 }' "$repository/cases/selection/gfs2.tsv" | sort; }
+on_gfs2=$(selected_by_run --fs gfs2)
+cpu_seconds() { awk 'NR == FNR { cpu[$1] = $4; next } { sum += cpu[$1] } END { print int(sum) }' "$repository/cases/times.tsv" -; }
+check 'GFS2 has the cases that its table adds' test -z "$(marked_for_gfs2 lab-test | grep -vxF "$on_gfs2")"
+check 'standard on GFS2 is lab-test plus the omitted cases' test "$(comm -3 <(names --selection standard --fs gfs2) - <<<"$on_gfs2")" = "$(marked_for_gfs2 standard)"
+check 'OCFS2 gets no case from that table' test "$(selected_by_run --stack dlm --fs ocfs2)" = "$(selected_by_run --stack dlm)"
+check 'each case on GFS2 has a time' test -z "$(grep -vxFf <(cut -f1 "$repository/cases/times.tsv") <<<"$on_gfs2")"
+check 'GFS2 costs no more than the default selection' test "$(cpu_seconds <<<"$on_gfs2")" -le "$(selected_by_run | cpu_seconds)"
+
 # A repository with made-up cases. Each case costs 10 s, and the checkpoint of S.Far 5 s more than that of the others.
 tree=$tmp/tree data=$tmp/tree/cases/selection
 mkdir -p "$data" "$tree/lab" "$tree/runner/tests/nodes" "$tree/kernel-config/planted"
