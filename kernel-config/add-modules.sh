@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-only
-# Adds further modules of a packaged or binary kernel to its modules image.
+# Adds further modules of a packaged or binary kernel to its modules image, or the lab's module o2sleep to that of any kernel.
 # usage: add-modules.sh KERNEL-DIRECTORY MODULE...
 # Output: $XDG_CACHE_HOME/o2lab/layer/modules-HASH/{modules.erofs,hash}. The last line that is printed names this directory.
-# Exit codes: 2 no such module, 3 a problem of the host, 4 the kernel is not Debian's, and was built without the module.
+# Exit codes: 2 no such module, 3 a problem of the host, 4 the kernel is not Debian's, and was built without the module, or cannot support o2sleep.
 set -euo pipefail
 shopt -s inherit_errexit
 export LC_ALL=C
@@ -26,7 +26,9 @@ shift
 for module; do [[ $module =~ ^[A-Za-z0-9][A-Za-z0-9_-]*$ ]] || die "\"$module\" is not the name of a module" 2; done
 release=$(<"$kernel/release")
 flavour=$(jq -r .flavour "$kernel/build.json")
-key=$({ printf '%s\n' "$@" && cat "$kernel/build.json" "$kernel/modules.erofs" "${BASH_SOURCE[0]}"; } | sha256sum | cut -c1-16)
+recipes=("${BASH_SOURCE[0]}")
+if [[ " $* " == *' o2sleep '* ]]; then recipes+=("$here"/sleep/*); fi
+key=$({ printf '%s\n' "$@" && cat "$kernel/build.json" "$kernel/modules.erofs" "${recipes[@]}"; } | sha256sum | cut -c1-16)
 begin_layer "modules-$key"
 modules=$work/lib/modules
 package=$(jq -r --arg release "$release" '.all_modules // "stock/" + $release' "$kernel/build.json")
@@ -86,6 +88,12 @@ add_modules() {
   add_modules_to_prefixes "${added[@]%.xz}"
 }
 
+add_sleep_module() {
+  install -D -m 644 "$work/sleep/o2sleep.ko" "$modules/$release/extra/o2sleep.ko"
+  depmod -b "$work" "$release"
+  add_modules_to_prefixes extra/o2sleep.ko
+}
+
 # `o2lab series` and `o2lab bisect` mount the tree of a prefix of the series over /lib/modules (lib/prefixes.sh).
 add_modules_to_prefixes() { # FILE...
   local tree
@@ -104,7 +112,9 @@ write_image() {
   printf '%s' "$key" >"$work/out/hash"
 }
 
+if [[ " $* " == *' o2sleep '* ]]; then "$here/sleep/build.sh" "$kernel" "$work/sleep"; fi
 run_logged "cannot read $kernel/modules.erofs" extract_modules
+if [[ -d $work/sleep ]]; then run_logged 'cannot add the module o2sleep' add_sleep_module; fi
 for module; do
   if list_module_files "$work" "$module" >/dev/null; then continue; fi
   [[ $flavour == stock || $flavour == binary ]] ||

@@ -116,6 +116,10 @@ expect 0 'added the modules dm_path' "$work/shard/kernel-config/add-modules.sh" 
 write "$work/kernel/build.json" '{"flavour": "debug"}'
 expect 0 '^layer is ready' "${add_modules[@]}" ocfs2
 expect 4 'the kernel debug was built without the module dm_path' "${add_modules[@]}" dm_path
+write "$work/kernel/config" CONFIG_UNINLINE_SPIN_UNLOCK=y
+expect 4 'o2sleep needs CONFIG_PREEMPT_COUNT, which the kernel 1.0 lacks' "${add_modules[@]}" o2sleep
+printf 'CONFIG_%s=y\n' PREEMPT_COUNT UNINLINE_SPIN_UNLOCK >"$work/kernel/config"
+expect 4 'o2sleep needs the headers of the kernel 1.0' "${add_modules[@]}" o2sleep
 
 printf '%d passed, %d failed\n' "$passed" "$failed"
 [ "$failed" -eq 0 ]

@@ -23,6 +23,8 @@ class TriggerEngine {
   TriggerEngine(const TriggerEngine&) = delete;
   TriggerEngine& operator=(const TriggerEngine&) = delete;
 
+  /// True if the run injects no faults.
+  bool is_disabled() const { return is_disabled_; }
   /// Throws ErrorKind::input for an impossible fault.
   TriggeredFault arm(const ArmedFault& fault);
   /// False from the moment at which a trigger hits the node, which is before the node is off.

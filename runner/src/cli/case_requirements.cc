@@ -14,6 +14,7 @@
 #include "kernel/layers.h"
 #include "kernel/mount_options.h"
 #include "kernel/node_builds.h"
+#include "kernel/sleep_module.h"
 #include "run/kernel_choice.h"
 #include "storage/storage.h"
 
@@ -124,8 +125,9 @@ void assign_kernels_with_modules(const RunOptions& run, const CaseChoice& choice
     const auto is_its_name = [&](const std::string& name) {
       return is_case_or_variant_of(one->full_name(), name);
     };
-    if (required.modules.empty() || std::ranges::none_of(choice.typed_patterns, is_its_name) ||
-        KernelRef(given).is_binary() || !kernel_is_built(run.repository, given))
+    if (required.modules.empty() || required.modules.contains(kSleepModule) ||
+        std::ranges::none_of(choice.typed_patterns, is_its_name) || KernelRef(given).is_binary() ||
+        !kernel_is_built(run.repository, given))
       continue;
     const std::string reason =
         missing_module_reason(run, load_kernel(run.repository, given), required.modules);

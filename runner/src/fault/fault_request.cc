@@ -31,6 +31,8 @@ static std::vector<FaultKind> build_fault_kind_table() {
       {"memory", Target::node, "fill the node's memory until --left MiB remain", "--left", true},
       {"clock", Target::node, "step the node's wall clock --by seconds", "--by", true},
       {"clock-drift", Target::node, "run the node's clocks --percent faster (-10 to 10)", "--percent", true},
+      {"unlock-sleep", Target::node,
+       "sleep at random after the kernel's unlocks, at most --by; needs the module o2sleep", "", true},
       {"cut", Target::link, "drop all frames", "", true},
       {"drop", Target::link, "drop --percent of the frames", "--percent", true},
       {"delay", Target::link, "delay frames --by, plus or minus --jitter", "--by", true},
@@ -169,6 +171,11 @@ const FaultKind& validate_fault_request(const FaultRequest& request) {
     fail(ErrorKind::input, "fault {}: --percent {}: use a whole number", request.name, *request.percent);
   if (request.name == "clock" && *request.by % 1s != Duration::zero())
     fail(ErrorKind::input, "fault clock: --by {}: use whole seconds", human(*request.by));
+  if (request.name == "unlock-sleep" && request.by && (*request.by < 10ms || *request.by > 10s))
+    fail(ErrorKind::input, "fault unlock-sleep: --by {} is out of range: use 10ms to 10s",
+         human(*request.by));
+  if (request.name == "unlock-sleep" && (request.percent || request.jitter))
+    fail(ErrorKind::input, "fault unlock-sleep: --percent and --jitter have no effect: --by limits a sleep");
   if (request.rate == 0U) fail(ErrorKind::input, "fault {}: --rate 0: use disk-hang", request.name);
   if (request.name != "clock" && request.by && *request.by <= Duration::zero())
     fail(ErrorKind::input, "fault {}: --by must be greater than zero", request.name);

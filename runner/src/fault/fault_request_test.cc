@@ -17,6 +17,15 @@ std::string refused(const FaultRequest& request) {
   return input_error_of([&] { validate_fault_request(request); });
 }
 
+TEST(FaultRequest, UnlockSleepTakesOnlyALongestSleep) {
+  EXPECT_EQ(refused({.name = "unlock-sleep", .nodes = {1, 2}, .duration = 5s}), "accepted");
+  EXPECT_EQ(refused({.name = "unlock-sleep", .nodes = {2}, .by = 10ms}), "accepted");
+  EXPECT_THAT(refused({.name = "unlock-sleep"}), HasSubstr("name a node"));
+  EXPECT_THAT(refused({.name = "unlock-sleep", .nodes = {2}, .by = 9ms}), HasSubstr("10ms to 10s"));
+  EXPECT_THAT(refused({.name = "unlock-sleep", .nodes = {2}, .by = 11s}), HasSubstr("10ms to 10s"));
+  EXPECT_THAT(refused({.name = "unlock-sleep", .nodes = {2}, .percent = 5}), HasSubstr("no effect"));
+}
+
 TEST(FaultRequest, InvalidRequestIsRejectedWithARemedy) {
   EXPECT_THAT(refused({.name = "kil", .nodes = {2}}), HasSubstr("use one of kill, power-on"));
   EXPECT_THAT(refused({.name = "kill"}), HasSubstr("name a node"));

@@ -31,10 +31,15 @@ struct FaultEventKinds {
   const char* description;
 };
 constexpr FaultEventKinds kFaults[] = {
-    {"network_fault", "network_fault_over", "network"}, {"disk_hang", "disk_released", "disk hangs"},
-    {"disk_fault_on", "disk_fault_off", "disk"},        {"fail_writes_on", "fail_writes_off", "writes fail"},
-    {"node_paused", "node_resumed", "node suspended"},  {"cpu_slow_on", "cpu_slow_off", "slow CPU"},
-    {"memory_taken", "memory_given", "no memory"},      {"clock_drift_on", "clock_drift_off", "clock drifts"},
+    {"network_fault", "network_fault_over", "network"},
+    {"disk_hang", "disk_released", "disk hangs"},
+    {"disk_fault_on", "disk_fault_off", "disk"},
+    {"fail_writes_on", "fail_writes_off", "writes fail"},
+    {"node_paused", "node_resumed", "node suspended"},
+    {"cpu_slow_on", "cpu_slow_off", "slow CPU"},
+    {"memory_taken", "memory_given", "no memory"},
+    {"clock_drift_on", "clock_drift_off", "clock drifts"},
+    {"unlock_sleep_on", "unlock_sleep_off", "sleeps after unlocks"},
 };
 
 std::string fault_label(const Event& e, const char* description) {

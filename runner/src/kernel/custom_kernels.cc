@@ -16,6 +16,7 @@
 #include "kernel/kernel_abilities.h"
 #include "kernel/kernel_ref.h"
 #include "kernel/kernel_request.h"
+#include "kernel/sleep_module.h"
 
 namespace o2lab {
 
@@ -40,7 +41,8 @@ std::string define_custom_flavour(const fs::path& repository, const std::string&
   // A flavour that is derived from a custom-HASH repeats its definition. Of two values, the later one wins.
   std::string text = base.starts_with("custom-") ? read_file_or_empty(dir / base) : "base " + base + "\n";
   for (const auto& [name, value] : options) text += fmt::format("{}={}\n", name, value);
-  for (const std::string& module : modules) text += fmt::format("module {}\n", module);
+  for (const std::string& module : modules)
+    if (module != kSleepModule) text += fmt::format("module {}\n", module);
   std::string flavour = fmt::format("custom-{:.8}", sha256_of(text + owner));
   std::error_code error;
   fs::create_directories(dir, error);

@@ -8,6 +8,7 @@
 
 #include "base/strings.h"
 #include "base/valid_text.h"
+#include "fault/unlock_sleep_events.h"
 #include "report/text.h"
 
 namespace o2lab {
@@ -129,6 +130,8 @@ constexpr EventDisplayRule kRules[] = {
     {event_type::kClockDriftOn, "", TimelineSymbol::fault, "clock drifts by {percent} %"},
     {event_type::kCpuSlowOn, "", TimelineSymbol::fault, "gets {percent} % of a CPU"},
     {event_type::kMemoryPressureOn, "", TimelineSymbol::fault, "memory is taken except {left_mib} MiB"},
+    {event_type::kUnlockSleepOn, "", TimelineSymbol::fault,
+     "sleeps up to {max_ms} ms after unlocks, seed {seed}"},
     {event_type::kPowerCut, "", TimelineSymbol::fault, "power cut"},
     {event_type::kDiskPowerCut, "", TimelineSymbol::fault,
      "{disk} loses power: of {unflushed} writes not flushed, {lost} are lost and {torn} torn"},

@@ -79,6 +79,7 @@ void collect_artefacts(const fs::path& run_dir, const fs::path& case_dir, int no
     list(stem + " console", stem + ".console");
     list(stem + " dmesg", stem + ".dmesg");
     list(stem + " locks", lock_state_file_name(node));
+    list(stem + " sleeps", stem + ".sleeps");
     list(stem + " Pacemaker", stem + ".pacemaker.log");
     list(stem + " corosync", stem + ".corosync.log");
     list(stem + " journal", stem + ".journal");

@@ -61,6 +61,7 @@ class BundleContents {
         "repro.sh", [] { return repro_script(); }, 0755);
     add_program();
     add_script();
+    add_workload_source();
     if (const std::string name = "lab/" + source_.topology.filename().native();
         source_.converted_topology.empty())
       file(name, source_.topology);
@@ -119,6 +120,15 @@ class BundleContents {
         0755);
     for (const fs::path& library : loaded_case_libraries())
       file("bin/cases/" + library.filename().native(), library);
+  }
+
+  /// The cases in NAME.cc compile the workload NAME.c when they run.
+  void add_workload_source() {
+    const RegisteredCase* known = find_case(source_.result->full_name());
+    if (known == nullptr || !known->spec.file.ends_with(".cc")) return;
+    const fs::path from = fs::path(known->spec.file).replace_extension(".c");
+    const fs::path name = "cases" / from.parent_path().filename() / from.filename();
+    if (fs::exists(source_.repository / name)) file(name, source_.repository / name);
   }
 
   /// Adds a case's script or reproducer at the path where register_scripts_of() gives it the same case name.

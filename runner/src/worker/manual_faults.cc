@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/timeout_error.h"
 #include "caseapi/trigger_engine.h"
+#include "caseapi/unlock_sleeps.h"
 #include "judge/audits.h"
 #include "nemesis/fault_sequence.h"
 #include "stack/stack.h"
@@ -115,6 +116,7 @@ std::vector<Undo> ManualFaults::inject_until_healed(const FaultRequest& request,
     if (request.name == "pause") out.push_back(lab_.pause(node));
     if (request.name == "cpu") out.push_back(lab_.slow_cpu(node, static_cast<int>(*request.percent)));
     if (request.name == "memory") out.push_back(lab_.take_memory(node, *request.left_mib));
+    if (request.name == "unlock-sleep") out.push_back(sleep_after_unlocks(lab_, node, request.by));
     if (request.name == "clock")
       out.push_back(lab_.step_clock(node, std::chrono::duration_cast<std::chrono::seconds>(*request.by)));
     if (request.name == "clock-drift")

@@ -21,6 +21,7 @@
 #include "cli/setting_options.h"
 #include "cli/suite.h"
 #include "cli/xfstests_options.h"
+#include "commands/try/race_cases.h"
 #include "commands/try/try_patch.h"
 #include "commands/try/watched_folder.h"
 #include "kernel/builds.h"
@@ -84,6 +85,9 @@ CasesToTry cases_to_try(const TryArguments& arguments, const RunArguments& optio
   if (by_paths && std::ranges::any_of(paths, is_covered_by_cost_cases))
     for (const RegisteredCase* one : cases_selected_by({{"Cost.*"}, "all", {}, {}}))
       if (std::ranges::count(names, one->full_name()) == 0) names.push_back(one->full_name());
+  if (by_paths)
+    for (const std::string& name : select_case_variants({}, race_cases_for_changed_files(paths), true))
+      if (std::ranges::count(names, name) == 0) names.push_back(name);
   for (const std::string& name : names)
     if (const CaseSpec& spec = find_case(name)->spec; missing_part_skip_reason(run, spec).empty())
       update_image_of_case(run, spec, stop);

@@ -1,0 +1,70 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: GPL-2.0-only
+# Compiles the module o2sleep for a built kernel, for add-modules.sh. Unlike o2probe, it is not a part of the kernel's build,
+# because Debian's binary kernels need it too.
+# usage: build.sh KERNEL-DIRECTORY OUTPUT-DIRECTORY
+# Exit codes: 2 bad usage, 3 a problem of the host, 4 the kernel cannot support the module.
+# shellcheck disable=SC2034 # the libraries read these variables
+set -euo pipefail
+shopt -s nullglob inherit_errexit
+
+unset CDPATH
+here=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
+for library in common debian source compile stock; do
+  # shellcheck source=/dev/null
+  . "$here/lib/$library.sh"
+done
+
+(($# == 2)) || die 2 'usage: build.sh KERNEL-DIRECTORY OUTPUT-DIRECTORY'
+kernel=$1 out=$2
+cache_root=${XDG_CACHE_HOME:-${HOME:?set it, or XDG_CACHE_HOME}/.cache}/o2lab
+cache=$cache_root/kernel
+release=$(<"$kernel/release")
+read_build() { jq -r "$1 // \"\"" "$kernel/build.json"; }
+flavour=$(read_build .flavour)
+
+# The module must know whether a task may sleep, and can redirect only unlocks that are calls.
+for option in PREEMPT_COUNT UNINLINE_SPIN_UNLOCK; do
+  grep -qx "CONFIG_$option=y" "$kernel/config" ||
+    die 4 "the module o2sleep needs CONFIG_$option, which the kernel $release lacks: use the flavour debug, or CONFIG_PREEMPT_DYNAMIC=y"
+done
+
+use_debian_headers() {
+  local wanted=$release
+  source_base=$(read_build .source.base) source_version=$(read_build .source.version)
+  is_recorded_linux_version "$source_base" || return 0
+  find_debian_source_version "$source_base" "@$source_version"
+  source_set_debian_version "$source_version"
+  mkdir -p "$cache/work"
+  # A build of the flavour stock downloads to the same directory.
+  exec 8>"$cache/work/stock-${source_key:?}.lock"
+  flock 8
+  download_stock_packages
+  if [[ $release == "$wanted" ]]; then work=$out src=$out make=stock_make; fi
+}
+
+use_build_tree() {
+  for work in "$cache/work/$flavour"-*/; do
+    work=${work%/}
+    cmp -s "$work/obj/.config" "$kernel/config" || continue
+    exec 8>"$work.lock"
+    flock 8
+    if [[ -f $work/obj/Module.symvers ]] && grep -qsxF "$release" "$work/obj/include/config/kernel.release"; then
+      src=$work/src obj=$work/obj module_flags='' make=kernel_make
+      return
+    fi
+  done
+}
+
+make=
+if [[ $flavour == stock ]]; then use_debian_headers; else use_build_tree; fi
+[[ -n $make ]] || die 4 "the module o2sleep needs the headers of the kernel $release: use a kernel that o2lab has compiled on this host, or the kernel debian"
+
+for tool in gcc make ccache; do require_tool "$tool" "$tool"; done
+set_compile_environment
+mkdir -p "$out"
+cp "$here/sleep/o2sleep.c" "$out/"
+echo 'obj-m := o2sleep.o' >"$out/Kbuild"
+"$make" M="$out" modules >"$cache/o2sleep.log" 2>&1 ||
+  die_after_build_failure "$cache/o2sleep.log" "the module o2sleep does not compile for the kernel $release"
+strip --strip-debug "$out/o2sleep.ko"

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "caseapi/unlock_sleeps.h"
+
+#include "base/strings.h"
+#include "caseapi/trigger_engine.h"
+#include "fault/unlock_sleep_events.h"
+#include "kernel/sleep_module.h"
+
+namespace o2lab {
+
+namespace {
+
+fs::path sleep_log_of(Lab& lab, const Node& node) {
+  return lab.cluster().plan().log_dir / (node.name() + ".sleeps");
+}
+
+void append_to_sleep_log(Lab& lab, const Node& node, const std::string& text) {
+  const fs::path file = sleep_log_of(lab, node);
+  write_file(file, read_file_or_empty(file) + text);
+}
+
+/// o2net handles messages and keepalives in one thread, so many sleeps must fit into its idle timeout.
+Duration default_longest_sleep(const Topology& topology) {
+  return std::min<Duration>(512ms, topology.idle_timeout / 32);
+}
+
+void start_unlock_sleeps(Node& node, uint32_t seed, int64_t max_ms) {
+  // The shell's own echo does not name the error.
+  const CommandResult result = node.run(fmt::format("echo {} {} | cat >/proc/o2sleep", seed, max_ms));
+  if (contains(result.err, "busy"))
+    fail(ErrorKind::input, "fault unlock-sleep: {} has this fault already: heal it first", node.name());
+  if (contains(result.err, "No such file"))
+    fail(ErrorKind::input, "fault unlock-sleep: {} has no module of OCFS2, GFS2 or DLM: load one first",
+         node.name());
+  result.check();
+}
+
+}  // namespace
+
+Undo sleep_after_unlocks(Lab& lab, Node& node, std::optional<Duration> longest) {
+  if (!lab.topology().requirements.modules.contains(kSleepModule))
+    fail(ErrorKind::input,
+         "fault unlock-sleep: the nodes lack its module: add `# Modules: {0}`, or --modules {0}",
+         kSleepModule);
+  if (lab.triggers().is_disabled()) return Undo(nullptr);
+  const auto seed = static_cast<uint32_t>(lab.seed() * 100 + static_cast<uint64_t>(node.number()));
+  const int64_t max_ms = longest.value_or(default_longest_sleep(lab.topology())) / 1ms;
+  start_unlock_sleeps(node, seed, max_ms);
+  const nlohmann::json fields{{"seed", lab.seed()}, {"max_ms", max_ms}};
+  lab.events().add(node.number(), event_type::kUnlockSleepOn, fields);
+  append_to_sleep_log(lab, node, fmt::format("# --seed {}, at most {} ms\n", lab.seed(), max_ms));
+
+  const auto stop = [&lab, &node, fields, incarnation = node.incarnation()] {
+    lab.hub().before_release();
+    if (node.running() && node.incarnation() == incarnation)
+      append_to_sleep_log(lab, node, node.sh("echo 0 0 >/proc/o2sleep && cat /proc/o2sleep"));
+    lab.events().add(node.number(), event_type::kUnlockSleepOff, fields);
+  };
+  // A node that no longer answers is what this fault looks for, and not an error of the lab.
+  return Undo(stop, [&lab, &node](const std::exception& error) {
+    lab.events().add(node.number(), event_type::kFaultRemovalFailed, {{"error", error.what()}});
+  });
+}
+
+bool has_slept_after_unlocks(Lab& lab, const Node& node) {
+  return contains(read_file_or_empty(sleep_log_of(lab, node)), " calls slept at ");
+}
+
+}  // namespace o2lab

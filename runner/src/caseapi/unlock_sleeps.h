@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The fault unlock-sleep, which opens the race windows between two critical sections even on one CPU.
+#pragma once
+
+#include "caseapi/lab.h"
+
+namespace o2lab {
+
+/// Makes the node's tasks sleep at random after the unlocks of the file systems and lock managers that are
+/// loaded now. The default of `longest` causes no timeout in the cluster. The guard ends the fault, and
+/// appends the sites that have slept to the case's file NODE.sleeps. Throws ErrorKind::input unless the case
+/// has requested the module o2sleep.
+[[nodiscard]] Undo sleep_after_unlocks(Lab& lab, Node& node, std::optional<Duration> longest = {});
+
+/// Returns whether an ended fault of this case has made a task of the node sleep.
+bool has_slept_after_unlocks(Lab& lab, const Node& node);
+
+}  // namespace o2lab
