@@ -15,7 +15,10 @@ void add_power_cut_after(ProgramVolume& volume, const std::string& change, const
   // durability.calls has buffered writes with O_SYNC and O_DSYNC, which work despite this bug.
   const bool needs_fsync = contains(change, " sync=") && volume.avoids("dsync-write-lost", change);
   const int lost_percent =
-      volume.avoids("gfs2-sync-skips-cache-flush", "the loss of the disk's cache") ? 0 : 100;
+      contains(change, "write a") && volume.avoids("gfs2-sync-skips-cache-flush",
+                                                   "the loss of the disk's cache after " + first_line(change))
+          ? 0
+          : 100;
   volume.add("node1 {}\n{}power-cut lose-percent={}", change, needs_fsync ? "node1 fsync a\n" : sync,
              lost_percent);
 }
@@ -36,7 +39,9 @@ void sync_each_change(ProgramVolume& volume, bool data_only) {
         "reflink b source=a\nnode1 syncfs\nnode1 mmap-write a length=100 byte=11",
         "clone-range a source=b length=4096"}) {
     if (contains(change, " source=") && !volume.has("reflink")) continue;
-    if (contains(change, "mmap-write") && volume.avoids("gfs2-fdatasync-loses-mmap-write", change)) continue;
+    if (data_only && contains(change, "mmap-write") &&
+        volume.avoids("gfs2-fdatasync-loses-mmap-write", change))
+      continue;
     const bool needs_syncfs =
         contains(change, "direct-write") &&
         volume.avoids("fdatasync-loses-direct-write", fmt::format("{} after {}", name, first_line(change)));
