@@ -45,6 +45,7 @@ wait_until 30 node3 umount /nfs
 nfs_stop node2
 # The records that the first server has lost leave a gap, for which o2work fails.
 stored=$(node2 'o2work check /mnt/export/log || :' | sed -n 's/^records=\([0-9]*\).*/\1/p')
+expect torn=0 node2 'o2work check /mnt/export/log || :'
 lost=$((survived < before ? before - survived : 0))
 ((stored + lost >= $(acknowledged))) || { echo "writes to the second server were lost: $stored records are left"; exit 1; }
 # This check is late, so that the others also run on a kernel with the bug dsync-write-lost.
