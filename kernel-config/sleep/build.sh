@@ -29,6 +29,10 @@ for option in PREEMPT_COUNT UNINLINE_SPIN_UNLOCK; do
     die 4 "the module o2sleep needs CONFIG_$option, which the kernel $release lacks: use the flavour debug, or CONFIG_PREEMPT_DYNAMIC=y"
 done
 
+# The copy in the kernel's directory outlasts the build tree, and reaches the shards of a pipeline.
+stored=$kernel/o2sleep-$(short_sha256 <"$here/sleep/o2sleep.c").ko
+if [[ -f $stored ]]; then exec install -D -m 644 "$stored" "$out/o2sleep.ko"; fi
+
 use_debian_headers() {
   local wanted=$release
   source_base=$(read_build .source.base) source_version=$(read_build .source.version)
@@ -49,6 +53,8 @@ use_build_tree() {
     cmp -s "$work/obj/.config" "$kernel/config" || continue
     exec 8>"$work.lock"
     flock 8
+    # Another build may have had the lock.
+    cmp -s "$work/obj/.config" "$kernel/config" || continue
     if [[ -f $work/obj/Module.symvers ]] && grep -qsxF "$release" "$work/obj/include/config/kernel.release"; then
       src=$work/src obj=$work/obj module_flags='' make=kernel_make
       return
@@ -68,3 +74,4 @@ echo 'obj-m := o2sleep.o' >"$out/Kbuild"
 "$make" M="$out" modules >"$cache/o2sleep.log" 2>&1 ||
   die_after_build_failure "$cache/o2sleep.log" "the module o2sleep does not compile for the kernel $release"
 strip --strip-debug "$out/o2sleep.ko"
+if [[ -w $kernel ]]; then cp "$out/o2sleep.ko" "$stored.$$" && mv "$stored.$$" "$stored"; fi

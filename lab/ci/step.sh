@@ -69,6 +69,15 @@ link_packaged_modules() {
   done
 }
 
+# A shard has no build tree. If this fails for a kernel, the shard tries again and reports the reason.
+build_sleep_modules() {
+  local kernel
+  for kernel in "$root"/nights/roots/*/build/kernel/*/; do
+    "$repository/kernel-config/sleep/build.sh" "$kernel" "$root/sleep" &>/dev/null || true
+    rm -rf "$root/sleep"
+  done
+}
+
 # The kernels are built only here, because the hash of a tree includes the times of its files, which differ in each checkout.
 build() {
   local file files
@@ -83,6 +92,7 @@ build() {
   [[ -e $root/nights/latest ]] || return 0
   readlink "$root/nights/latest" >"$root/night"
   link_packaged_modules
+  build_sleep_modules
   files=("$root"/nights/{[0-9]*,roots/*/build,histor[y],*.json})
   pack build.tar.zst --dereference runner night "${files[@]#"$root"/}"
   echo "wrote $artifacts/build.tar.zst"
