@@ -97,7 +97,7 @@ LAB_CASE(
   }
   lab.record().add_metric("contending_steps", static_cast<double>(totals.steps()));
   for (Node* node : lab.nodes())
-    EXPECT_TRUE(has_slept_after_unlocks(lab, *node)) << node->name() << " never slept";
+    EXPECT_TRUE(has_slept_in_lock_manager(lab, *node)) << node->name() << " never slept in its lock manager";
 }
 
 }  // namespace races_cases

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "caseapi/unlock_sleeps.h"
 
+#include "base/pattern.h"
 #include "base/strings.h"
 #include "caseapi/trigger_engine.h"
 #include "fault/unlock_sleep_events.h"
@@ -62,8 +63,9 @@ Undo sleep_after_unlocks(Lab& lab, Node& node, std::optional<Duration> longest) 
   });
 }
 
-bool has_slept_after_unlocks(Lab& lab, const Node& node) {
-  return contains(read_file_or_empty(sleep_log_of(lab, node)), " calls slept at ");
+bool has_slept_in_lock_manager(Lab& lab, const Node& node) {
+  static const Pattern site(R"([1-9]\d* of \d+ calls slept at \S+ \[(ocfs2_)?dlm\])");
+  return site.find_first(read_file_or_empty(sleep_log_of(lab, node))).has_value();
 }
 
 }  // namespace o2lab

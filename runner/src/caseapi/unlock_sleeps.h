@@ -12,7 +12,7 @@ namespace o2lab {
 /// has requested the module o2sleep.
 [[nodiscard]] Undo sleep_after_unlocks(Lab& lab, Node& node, std::optional<Duration> longest = {});
 
-/// Returns whether an ended fault of this case has made a task of the node sleep.
-bool has_slept_after_unlocks(Lab& lab, const Node& node);
+/// Returns whether an ended fault of this case has made the node sleep in o2dlm or fs/dlm.
+bool has_slept_in_lock_manager(Lab& lab, const Node& node);
 
 }  // namespace o2lab

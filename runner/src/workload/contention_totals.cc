@@ -26,6 +26,7 @@ std::string ContentionTotals::mismatch_error(const std::string& role, const std:
   int64_t stored = 0;
   for (const std::string& word : split_words(numbers)) stored += parse_contention_count(word);
   const int64_t made = increments_.contains(role) ? increments_.at(role) : 0;
+  if (made == 0) fail(ErrorKind::check, "the contending workload made no increment of the file {}", role);
   return stored == made
              ? ""
              : fmt::format("the file {} has {} increments, but the nodes made {}", role, stored, made);

@@ -18,6 +18,10 @@ TEST(ContentionTotals, NoticeLostAndRepeatedIncrements) {
   EXPECT_NE(totals.mismatch_error("counter", ""), "");
 }
 
+TEST(ContentionTotals, RejectAWorkloadWithoutIncrements) {
+  EXPECT_THROW(ContentionTotals().mismatch_error("page", "0"), Error);
+}
+
 TEST(ContentionTotals, RejectOtherText) {
   for (const char* text : {"page 1", "page 1 2 3", "page one 2", "page 1 99999999999", "\n"})
     EXPECT_THROW(ContentionTotals().add(text), Error) << text;
