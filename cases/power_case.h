@@ -3,24 +3,18 @@
 #pragma once
 
 #include "caseapi/lab.h"
-#include "stack/file_systems.h"
+#include "caseapi/volume_commands.h"
 #include "stack/o2cb_script.h"
 
 namespace o2lab {
-
-inline std::string write_barrier_option(const Lab& lab) {
-  const std::vector<std::string> options =
-      file_system_of(lab.topology()).mount_options_for({}, {"barrier=1"});
-  return options.empty() ? "defaults" : options[0];
-}
 
 /// Remounts all volumes with barrier=1, so that a sync flushes the disk's write cache. The default of OCFS2
 /// is barrier=0.
 inline void remount_with_write_barriers(Lab& lab) {
   on_each(lab.survivors(), [&](Node& node) {
     for (int volume = 0; volume < lab.spec().volumes; ++volume)
-      node.sh(
-          fmt::format("mount -o remount,{} {}", write_barrier_option(lab), o2cb_script::mount_point(volume)));
+      node.sh(fmt::format("mount -o remount,{} {}", equivalent_mount_options(lab, "barrier=1"),
+                          o2cb_script::mount_point(volume)));
   });
 }
 
@@ -40,7 +34,7 @@ inline void power_on(Lab& lab, const std::vector<Node*>& nodes) {
     for (int volume = 0; volume < lab.spec().volumes; ++volume)
       node.sh(fmt::format("mkdir -p {1} && mount -t {2} -o {3} {0} {1}", o2cb_script::device(volume),
                           o2cb_script::mount_point(volume), lab.topology().file_system,
-                          write_barrier_option(lab)),
+                          equivalent_mount_options(lab, "barrier=1")),
               120s);
   });
 }

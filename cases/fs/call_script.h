@@ -10,6 +10,7 @@
 #include "fs/call_conditions.h"
 #include "fs/call_expectation.h"
 #include "fs/program_volume.h"
+#include "stack/file_systems.h"
 
 namespace o2lab {
 

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "same_data.h"
+#include "stack/file_systems.h"
 #include "used_disk.h"
 
 namespace o2lab {

@@ -5,6 +5,7 @@
 #include "fuzz/lockstep_generator.h"
 #include "fuzz/program_style.h"
 #include "fuzz/replay.h"
+#include "stack/file_systems.h"
 #include "used_disk.h"
 
 namespace o2lab {

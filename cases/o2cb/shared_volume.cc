@@ -5,6 +5,7 @@
 
 #include "fs/call_expectation.h"
 #include "same_data.h"
+#include "stack/file_systems.h"
 #include "used_disk.h"
 
 namespace o2lab {
