@@ -21,7 +21,9 @@ std::set<std::string> files_changed_in_git_tree(const fs::path& tree) {
     // The root commit of an imported tarball adds every file.
     arguments.insert(arguments.begin(),
                      {"git", "-C", tree, "-c", "log.showRoot=false", "--no-optional-locks"});
-    return run_program(arguments, Deadline::in_host_time(10min)).out;
+    const ProgramResult result = run_program(arguments, Deadline::in_host_time(10min));
+    // A run that knows of no change says what it omits.
+    return result.status.ok() ? result.out : "";
   };
   std::vector<std::string> log{"log",          "-n1000", "--format=", "--name-only",
                                "--no-renames", "HEAD",   "--not",     "--tags"};
@@ -36,7 +38,7 @@ std::set<std::string> files_changed_in_git_tree(const fs::path& tree) {
   // Unlike `git diff`, this command does not write the index.
   for (const std::string& line :
        split_lines(git({"status", "--porcelain", "--no-renames", "--untracked-files=no"})))
-    out.insert(line.substr(3));
+    if (line.size() > 3) out.insert(line.substr(3));
   return out;
 }
 

@@ -24,7 +24,7 @@ class ChangedFiles : public testing::Test {
   std::vector<std::string> changes_after(const std::string& script) {
     constexpr const char* kPrologue = R"(set -e; cd "$0"; export GIT_CONFIG_GLOBAL=/dev/null
 change() { echo x >>$1; git -c user.name=a -c user.email=a@example.org commit -qam $1; }; )";
-    EXPECT_EQ(run_program({"sh", "-c", kPrologue + script, tree_}, Deadline::in_host_time(1min)).err, "");
+    EXPECT_EQ(run_program({"sh", "-c", kPrologue + script, tree_}, Deadline::in_host_time(1min)).out, "");
     record_changed_files(dir_.path());
     return changed_files_of(dir_.path());
   }
