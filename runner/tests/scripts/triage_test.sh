@@ -29,7 +29,7 @@ mkdir dated
 for sample in "$samples"/*.log; do sed -E 's/^\[[ 0-9.]+\] /2026-03-02T10:11:12Z /' "$sample" >"dated/${sample##*/}"; done
 expect 'after a date without a host, the same bugs match' '.bugs[].id' "$(jq -r '[.bugs[].id] | join("; ")' samples.json)" dated/*
 mapfile -t logging < <(grep -lE '^(console|log) =|^verdict = .*(BUG in|WARNING in|dereference|locking)' "$repository"/cases/bugs/*/bug.toml |
-  grep -v /interrupted-replay-) # their log lines show only that a second node has died
+  grep -vE '/(interrupted-replay-|gfs2-crash-revives-)') # their log lines show only that a node has died
 check 'each bug with a symptom in the kernel log has [[logged]]' test -z "$(grep -LxF '[[logged]]' "${logging[@]}")"
 
 use_only_bugs copy-within-file-fails fiemap-locks-inode-twice freed-twice-at-umount deleted-file-keeps-space \
