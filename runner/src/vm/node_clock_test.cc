@@ -111,6 +111,35 @@ TEST_F(NodeClockTest, MainLoopSleepsUntilItsTimeWithoutPolling) {
   });
 }
 
+TEST_F(NodeClockTest, SkipsNoTimeWhileAMessageIsUnreadUnlessTheReceiverHangs) {
+  with_own_clock([&] {
+    const auto clock = make({1, 64}, Accel::kvm);
+    void* library = load_library(*clock);
+    ASSERT_NE(library, nullptr);
+    const auto sleep = reinterpret_cast<int (*)(pollfd*, nfds_t, const timespec*, const sigset_t*)>(
+        ::dlsym(library, "ppoll"));
+    const auto send =
+        reinterpret_cast<ssize_t (*)(int, const void*, size_t, int, const sockaddr*, socklen_t)>(
+            ::dlsym(library, "sendto"));
+    int ends[2];
+    ASSERT_EQ(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends), 0);
+    const UniqueFd sender(ends[0]), receiver(ends[1]);
+    const auto host_time_of_sleep = [&](timespec limit) {
+      pollfd file{sender.get(), POLLIN, 0};
+      const auto begun = HostClock::now();
+      EXPECT_EQ(sleep(&file, 1, &limit, nullptr), 0);
+      return HostClock::now() - begun;
+    };
+    ASSERT_EQ(send(sender.get(), "x", 1, 0, nullptr, 0), 1);
+    EXPECT_GE(host_time_of_sleep({0, 100'000'000}), 90ms);
+    EXPECT_LT(host_time_of_sleep({20, 0}), 10s);
+    char byte = 0;
+    ASSERT_EQ(::read(receiver.get(), &byte, 1), 1);
+    ASSERT_EQ(send(sender.get(), "x", 1, 0, nullptr, 0), 1);
+    EXPECT_GE(host_time_of_sleep({0, 100'000'000}), 90ms) << "the receiver has recovered";
+  });
+}
+
 TEST_F(NodeClockTest, InstalledQemuAcceptsTheTscPatch) {
   with_own_clock([&] {
     const auto clock = make({1, 32}, Accel::tcg);
