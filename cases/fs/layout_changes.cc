@@ -133,6 +133,13 @@ getfacl -cn inherited inherited/*70 | grep :7:r; ls inherited | wc -l; readlink 
                    "attributes, ACL entries, number of names and bytes of the symlinks");
 }
 
+bool is_too_high_bucket_total(const std::string& fsck_line) {
+  static const Pattern totals(
+      R"(\[XATTR_VALUE_LEN_INVALID\] .* in bucket .* total length (\d+) .* it is (\d+),)");
+  const auto match = totals.find_first(fsck_line);
+  return match && std::stoi(match->groups[1]) > std::stoi(match->groups[2]);
+}
+
 void change_layouts(Lab& lab, size_t states_per_change) {
   ProgramVolume volume(lab, "nodes=2 block=1024 features=refcount,usrquota options=usrquota");
   ReachedTracepoints reached(lab.node(1), {{"xattr_create_index_block"}, {"divide_xattr_bucket_begin"}});
@@ -145,7 +152,7 @@ void change_layouts(Lab& lab, size_t states_per_change) {
   grow_directories_and_label_symlinks(lab);
   reached.expect_all();
   compacted.expect_all();
-  volume.excuse_fsck_codes_of("attribute-total");
+  volume.excuse_fsck_lines_of("attribute-total", is_too_high_bucket_total);
   volume.check_and_remove_all();
 }
 

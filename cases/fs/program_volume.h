@@ -49,14 +49,14 @@ class ProgramVolume {
   }
   bool has(const std::string& ability) const { return file_system_of(lab_.topology()).has(ability); }
 
-  /// Excuses the fsck codes in the symptom of this bug, if the kernel may have the bug.
-  void excuse_fsck_codes_of(const std::string& id) {
-    for (const Bug& bug : possible_bugs_of(lab_)) {
-      if (bug.id != id) continue;
-      for (const std::string& code : bug.symptom.fsck_codes)
-        target_.excuse_fsck_code(code,
-                                 [this, id] { lab_.record().note_known_bug(id, bug_effect::kExcused); });
-    }
+  /// Excuses the lines of fsck that show the damage of this bug, if the kernel may have the bug.
+  void excuse_fsck_lines_of(const std::string& id, bool (*shows_bug)(const std::string& line)) {
+    if (std::ranges::count(possible_bugs_of(lab_), id, &Bug::id) == 0) return;
+    target_.excuse_fsck_lines([this, id, shows_bug](const std::string& line) {
+      if (!shows_bug(line)) return false;
+      lab_.record().note_known_bug(id, bug_effect::kExcused);
+      return true;
+    });
   }
 
   /// Appends one or more lines to the next program.

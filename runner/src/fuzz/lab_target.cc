@@ -315,16 +315,15 @@ void LabFuzzTarget::check_with_fsck(std::vector<FuzzFinding>& findings) {
   static const Pattern problem(R"(\[([A-Z_]+)\] ?(.*))");
   const VolumeCheckResult result = check_volume(disk());
   std::set<std::string> codes;
+  bool has_excused_line = false;
   for (const std::string& line : split_lines(result.damage))
-    if (const auto match = problem.find_first(line.substr(0, 400));
-        match && codes.insert(match->groups[1]).second) {
-      if (const auto excused = excused_fsck_codes_.find(match->groups[1]);
-          excused != excused_fsck_codes_.end())
-        excused->second();
-      else
+    if (const auto match = problem.find_first(line.substr(0, 400))) {
+      if (is_excused_fsck_line_ && is_excused_fsck_line_(line))
+        has_excused_line = true;
+      else if (codes.insert(match->groups[1]).second)
         findings.push_back({"fsck-" + match->groups[1], match->groups[2]});
     }
-  if (!result.damage.empty() && codes.empty())
+  if (!result.damage.empty() && codes.empty() && !has_excused_line)
     findings.push_back({"fsck-fails", shorten_to_end(result.damage, 600)});
   if (!result.crash_inconsistencies.empty() && !has_crashed_)
     findings.push_back({"fsck-counts", result.crash_inconsistencies});

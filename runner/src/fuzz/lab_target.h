@@ -35,9 +35,9 @@ class LabFuzzTarget : public FuzzTarget {
   void fail_case_for_late_reports();
   /// Puts an empty volume on the disk, so that the audits after the case do not report damage a second time.
   void leave_clean_volume();
-  /// Makes the checks of a volume call `on_seen` for this problem code of fsck, instead of reporting it.
-  void excuse_fsck_code(const std::string& code, std::function<void()> on_seen) {
-    excused_fsck_codes_[code] = std::move(on_seen);
+  /// Makes the checks of a volume omit the problem lines of fsck that `is_excused` accepts.
+  void excuse_fsck_lines(std::function<bool(const std::string&)> is_excused) {
+    is_excused_fsck_line_ = std::move(is_excused);
   }
 
  private:
@@ -63,7 +63,7 @@ class LabFuzzTarget : public FuzzTarget {
   void drain_consoles();
 
   Lab& lab_;
-  std::map<std::string, std::function<void()>> excused_fsck_codes_;
+  std::function<bool(const std::string&)> is_excused_fsck_line_;
   FuzzExecutors executors_;
   FuzzVolume volume_;
   std::string formatted_by_;  ///< the mkfs command that made `empty_volume_`
