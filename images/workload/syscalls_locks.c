@@ -51,7 +51,7 @@ static long join_lockspace(const struct arguments* in) {
   strcpy((char*)syscall_buffer + offsetof(struct dlm_write_request, i.lspace.name), LOCKSPACE_NAME);
   memset(locks, 0, sizeof(locks));
   lockspace_minor = send_control_request(request);
-  return lockspace_minor < 0 ? -1 : (lockspace = open("/dev/dlm_" LOCKSPACE_NAME, O_RDWR | O_CLOEXEC));
+  return lockspace_minor < 0 ? -1 : (lockspace = open("/dev/dlm_" LOCKSPACE_NAME, O_RDWR | O_CLOEXEC | O_NONBLOCK));
 }
 
 static long leave_lockspace(const struct arguments* in) {
@@ -75,8 +75,11 @@ static struct cluster_lock* lock_argument(const struct arguments* in) {
 /* Applies one callback to its lock. Returns 0 if none has arrived in time. */
 static int receive_callback(int timeout_ms) {
   const struct dlm_lock_result* callback = (struct dlm_lock_result*)syscall_buffer;
-  if (poll(&(struct pollfd){.fd = lockspace, .events = POLLIN}, 1, timeout_ms) <= 0 || read(lockspace, syscall_buffer, 4096) <= 0) {
-    return 0;
+  /* Linux 6.1 drops an outdated blocking callback only in read(), after poll() has reported it. */
+  while (read(lockspace, syscall_buffer, 4096) <= 0) {
+    if (errno != EAGAIN || poll(&(struct pollfd){.fd = lockspace, .events = POLLIN}, 1, timeout_ms) <= 0) {
+      return 0;
+    }
   }
   struct cluster_lock* lock = callback->user_astparam;
   if (callback->user_astaddr == &lock->blocked_mode) {
