@@ -29,10 +29,10 @@ static long must(long result, const char* call) {
   return result;
 }
 
-// Another node may have created or removed the name.
-#define RACY(call) racy(call, #call)
-static long racy(long result, const char* call) {
-  return result < 0 && (errno == ENOENT || errno == EEXIST || errno == ESTALE) ? result : must(result, call);
+// Another node may have created or removed the name. For EEXIST, see the bug create-says-exists.
+#define RACY(call, further_error) racy(call, further_error, #call)
+static long racy(long result, int further_error, const char* call) {
+  return result < 0 && (errno == ENOENT || errno == ESTALE || errno == further_error) ? result : must(result, call);
 }
 
 // Returns false if the workload must end.
@@ -103,11 +103,11 @@ static void step_names(void) {
   snprintf(name, sizeof name, "names/%d", rand() % NAMES);
   const int action = rand() % 4;
   if (action == 0) {
-    RACY(unlink(name));
+    RACY(unlink(name), 0);
   } else if (action == 1) {
-    RACY(stat(name, &(struct stat){0}));
+    RACY(stat(name, &(struct stat){0}), 0);
   } else {
-    const int fd = RACY(open(name, O_RDWR | O_CREAT, 0644));
+    const int fd = RACY(open(name, O_RDWR | O_CREAT, 0644), EEXIST);
     if (fd < 0) return;
     for (int left = 1 + rand() % 3; left > 0 && pause_ms(rand() % 500); left--) write_number(fd, node, left);
     MUST(close(fd));
