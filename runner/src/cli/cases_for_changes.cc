@@ -2,6 +2,7 @@
 #include "cli/cases_for_changes.h"
 
 #include <algorithm>
+#include <map>
 
 namespace o2lab {
 
@@ -22,16 +23,36 @@ StackChoice cluster_stack_for_changed_files(const std::vector<std::string>& path
   return choice;
 }
 
+std::vector<std::string> race_cases_for_changed_files(const std::vector<std::string>& paths) {
+  static const std::map<std::string, std::vector<std::string>> prefixes_by_variant{
+      {"", {"fs/ocfs2/dlm/", "fs/ocfs2/dlmglue.", "fs/ocfs2/locks.", "fs/ocfs2/stack_o2cb."}},
+      {"/dlm", {"fs/dlm/", "fs/ocfs2/dlmglue.", "fs/ocfs2/locks.", "fs/ocfs2/stack_user."}},
+      {"/dlm_gfs2", {"fs/dlm/", "fs/gfs2/glock.", "fs/gfs2/glops.", "fs/gfs2/lock_dlm."}}};
+  const auto is_changed = [&](const std::string& prefix) {
+    return std::ranges::any_of(paths, [&](const std::string& path) { return path.starts_with(prefix); });
+  };
+  std::vector<std::string> out;
+  for (const auto& [variant, prefixes] : prefixes_by_variant)
+    if (std::ranges::any_of(prefixes, is_changed))
+      out.push_back("Races.ContendersSurviveSleepsAfterUnlocks" + variant);
+  return out;
+}
+
+std::vector<std::string> selection_on_stack(CaseChoice choice, const StackChoice& stack) {
+  choice.patterns.clear();
+  choice.stacks = stack.stacks;
+  choice.file_systems = stack.file_systems;
+  select_cases_by_cluster_stack(choice, "");
+  return choice.patterns;
+}
+
 size_t add_cases_on_stack(CaseChoice& choice, const StackChoice& stack) {
-  CaseChoice added = choice;
-  added.stacks = stack.stacks;
-  added.file_systems = stack.file_systems;
   for (const RegisteredCase* one : cases_selected_by(choice)) choice.patterns.push_back(one->full_name());
-  select_cases_by_cluster_stack(added, "");
-  std::erase_if(added.patterns,
+  std::vector<std::string> added = selection_on_stack(choice, stack);
+  std::erase_if(added,
                 [&](const std::string& name) { return std::ranges::count(choice.patterns, name) > 0; });
-  choice.patterns.insert(choice.patterns.end(), added.patterns.begin(), added.patterns.end());
-  return added.patterns.size();
+  choice.patterns.insert(choice.patterns.end(), added.begin(), added.end());
+  return added.size();
 }
 
 }  // namespace o2lab

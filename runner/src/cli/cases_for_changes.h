@@ -18,6 +18,13 @@ bool is_only_covered_by_dlm_stack(const std::string& path);
 /// result is empty if the default cases suffice.
 StackChoice cluster_stack_for_changed_files(const std::vector<std::string>& paths);
 
+/// Returns the names of the case with random sleeps on each stack and file system whose locking the kernel
+/// files `paths` implement.
+std::vector<std::string> race_cases_for_changed_files(const std::vector<std::string>& paths);
+
+/// Returns the names of the cases that the selection of `choice` has on `stack`, as with --stack and --fs.
+std::vector<std::string> selection_on_stack(CaseChoice choice, const StackChoice& stack);
+
 /// Extends a choice without patterns by the same selection on `stack`. Returns the number of added cases.
 size_t add_cases_on_stack(CaseChoice& choice, const StackChoice& stack);
 

@@ -6,6 +6,7 @@
 namespace o2lab::cases_for_changes_test {
 
 using testing::ElementsAre;
+using testing::EndsWith;
 using testing::IsEmpty;
 
 TEST(CasesForChanges, RunOnTheFileSystemsThatExecuteThePath) {
@@ -14,6 +15,16 @@ TEST(CasesForChanges, RunOnTheFileSystemsThatExecuteThePath) {
               ElementsAre("gfs2"));
   EXPECT_THAT(cluster_stack_for_changed_files({"fs/ocfs2/stack_user.c"}).file_systems, ElementsAre("ocfs2"));
   EXPECT_THAT(cluster_stack_for_changed_files({"fs/dlm/lock.c"}).file_systems, ElementsAre("gfs2", "ocfs2"));
+}
+
+TEST(RaceCases, RunWhereTheChangedLockManagerRuns) {
+  const auto o2cb = EndsWith("Unlocks"), dlm = EndsWith("/dlm"), gfs2 = EndsWith("/dlm_gfs2");
+  EXPECT_THAT(race_cases_for_changed_files({"fs/ocfs2/dlm/dlmast.c", "fs/ocfs2/dlm/dlmapi.h"}),
+              ElementsAre(o2cb));
+  EXPECT_THAT(race_cases_for_changed_files({"fs/ocfs2/dlmglue.c"}), ElementsAre(o2cb, dlm));
+  EXPECT_THAT(race_cases_for_changed_files({"fs/dlm/lock.c"}), ElementsAre(dlm, gfs2));
+  EXPECT_THAT(race_cases_for_changed_files({"mm/filemap.c", "fs/gfs2/glock.c"}), ElementsAre(gfs2));
+  EXPECT_THAT(race_cases_for_changed_files({"fs/ocfs2/dlmfs/dlmfs.c", "fs/gfs2/log.c"}), ElementsAre());
 }
 
 }  // namespace o2lab::cases_for_changes_test

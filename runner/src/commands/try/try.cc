@@ -21,7 +21,6 @@
 #include "cli/setting_options.h"
 #include "cli/suite.h"
 #include "cli/xfstests_options.h"
-#include "commands/try/race_cases.h"
 #include "commands/try/try_patch.h"
 #include "commands/try/watched_folder.h"
 #include "kernel/builds.h"
@@ -63,8 +62,8 @@ bool is_covered_by_cost_cases(const std::string& path) {
 }
 
 /// Leaves out the cases that --fuzz has registered, because they run only with the fuzzer's input.
-std::vector<std::string> cases_on_stack(const StackChoice& stack, bool nightly) {
-  std::vector<std::string> out = select_case_variants(stack, {}, nightly);
+std::vector<std::string> cases_on_stack(const CaseChoice& choice, const StackChoice& stack) {
+  std::vector<std::string> out = selection_on_stack(choice, stack);
   std::erase_if(out, [](const std::string& name) {
     return name.starts_with(kFuzzSearchCase) || name.starts_with(kFuzzReplayCase);
   });
@@ -78,7 +77,7 @@ CasesToTry cases_to_try(const TryArguments& arguments, const RunArguments& optio
   const StackChoice stack =
       by_paths ? cluster_stack_for_changed_files(paths) : StackChoice{options.stacks, options.file_systems};
   std::vector<std::string> names;
-  if (by_paths) names = cases_on_stack(stack, !options.excludes_nightly_cases());
+  if (by_paths) names = cases_on_stack(options, stack);
   if (!by_paths || !std::ranges::all_of(paths, is_only_covered_by_dlm_stack))
     for (const std::string& name : default_cases)
       if (std::ranges::count(names, name) == 0) names.push_back(name);
@@ -95,7 +94,7 @@ CasesToTry cases_to_try(const TryArguments& arguments, const RunArguments& optio
   // select_case_variants() registers new cases, which invalidates pointers to registered cases. This loop
   // must therefore run before the next loop stores such pointers.
   if (options.excludes_nightly_cases())
-    for (const std::string& name : cases_on_stack(stack, true))
+    for (const std::string& name : cases_on_stack({{}, "all", {}, {}}, stack))
       if (std::ranges::count(names, name) == 0 &&
           skip_reason_on_base_kernel(run, find_case(name)->spec).empty())
         ++out.further;
