@@ -56,7 +56,7 @@ void add_repeat_options(Args& args, RunArguments& options) {
           .group(group);
   args.add(
           "--against", options.against,
-          "Compare the failure rates on --kernel and on this kernel. Trials run in pairs, in an order chosen by the seed. Nodes boot for each trial, because the two kernels would have different checkpoints. Takes the same values as --kernel. Exit code: 1 if the rates differ with 95 % confidence (or that of --until-confident), otherwise 0")
+          "Compare the failure rates on --kernel and on this kernel. Trials run in pairs, in an order chosen by the seed. Takes the same values as --kernel. Exit code: 1 if the rates differ with 95 % confidence (or that of --until-confident), otherwise 0")
       .checked_by(kernel_option_error)
       .shows_type("KERNEL")
       .excludes(until_fail)
