@@ -55,6 +55,7 @@ TEST_F(MainlineCases, RunUnpatchedOnlyIfABugRecordNamesThem) {
   EXPECT_THAT(missing_part_skip_reason(run_, spec_of("Other", {Part("10")})),
               testing::StartsWith("needs `--kernel patched`"));
   EXPECT_THAT(missing_part_skip_reason(run_, spec_of("Other", {Part("00")})), HasSubstr("needs part 00"));
+  EXPECT_THAT(missing_part_skip_reason(run_, spec_of("Other", {UserMode()})), HasSubstr("needs part 10"));
   EXPECT_THAT(missing_part_skip_reason(run_, spec_of("Recorded", {Part("00"), FromPart("10")})),
               HasSubstr("needs part"));
 }

@@ -225,7 +225,7 @@ std::string missing_part_skip_reason(const RunOptions& run_options, const CaseSp
   const KernelBuild kernel = load_kernel(run_options.repository, flavour);
   if (std::string reason = file_system_skip_reason(kernel, spec); !reason.empty()) return reason;
   std::string reason = missing_part_reason(kernel, tested_part(kernel, spec));
-  if (reason.empty()) reason = missing_part_reason(kernel, spec.from_part);
+  if (reason.empty()) reason = missing_part_reason(kernel, required_part(spec));
   if (reason.empty() || tests_recorded_mainline_bug(run_options.repository, spec)) return "";
   // The option is no remedy if the case chooses its kernel, or if SERIES has shortened the default kernel.
   return flavour != run_options.flavour || flavour == "stock"

@@ -2,6 +2,7 @@
 #include "run/kernel_choice.h"
 
 #include "base/strings.h"
+#include "caseapi/series_parts.h"
 #include "kernel/kernel_abilities.h"
 #include "kernel/node_builds.h"
 #include "reproducer/reproducer_file.h"
@@ -19,7 +20,7 @@ std::string unsuitable_kernel_reason(const fs::path& repository, const std::stri
   if (!spec.kernels.empty()) return "the case runs different kernels on its nodes";
   const KernelBuild build = load_kernel(repository, kernel);
   const std::string reason = file_system_skip_reason(build, spec);
-  return reason.empty() ? missing_part_reason(build, spec.from_part) : reason;
+  return reason.empty() ? missing_part_reason(build, required_part(spec)) : reason;
 }
 
 std::string file_system_skip_reason(const KernelBuild& kernel, const CaseSpec& spec) {
@@ -28,6 +29,12 @@ std::string file_system_skip_reason(const KernelBuild& kernel, const CaseSpec& s
                           !contains(read_file_or_empty(spec.file), spec.file_system)))
     return "";
   return missing_file_system_reason(kernel, spec.file_system);
+}
+
+std::string required_part(const CaseSpec& spec) {
+  return spec.from_part.empty() && spec.heartbeat_mode == HeartbeatMode::user
+             ? series_part::kFirstUserModePart
+             : spec.from_part;
 }
 
 std::string tested_part(const KernelBuild& kernel, const CaseSpec& spec) {

@@ -28,4 +28,7 @@ std::string tested_part(const KernelBuild& kernel, const CaseSpec& spec);
 /// Returns why the case cannot run if the kernel lacks its file system; otherwise an empty string.
 std::string file_system_skip_reason(const KernelBuild& kernel, const CaseSpec& spec);
 
+/// Returns the part of the series without which the case cannot start, or an empty string.
+std::string required_part(const CaseSpec& spec);
+
 }  // namespace o2lab
