@@ -90,6 +90,7 @@ void FuzzHazards::change_size(const FuzzOperation& one, File& file, const File& 
 void FuzzHazards::apply(const FuzzOperation& one) {
   if (one.kind == Op::next_program) *this = FuzzHazards(volume_);
   const bool is_concurrent = std::exchange(follows_concurrent_, one.concurrent) || one.concurrent;
+  if (!one.concurrent) sizes_before_group_.clear();
   if (one.kind == Op::fill || one.kind == Op::immutable || one.kind == Op::fail_reads) may_fail_ = true;
   if (one.kind == Op::power_cut || one.kind == Op::kill)
     for (const FilePtr& file : names_)
@@ -102,6 +103,7 @@ void FuzzHazards::apply(const FuzzOperation& one) {
   const FilePtr source = copies_range(one) ? find(one, one.source) : std::make_shared<File>();
   if (one.kind == Op::preallocate && last_start_of(one) + one.length > file->min_size())
     file->has_space_past_eof = true;
+  if (one.concurrent) sizes_before_group_[file].insert(file->sizes.begin(), file->sizes.end());
   if (may_extend(one)) change_size(one, *file, *source);
   const bool may_stay_inline = one.kind == Op::write || one.kind == Op::append || one.kind == Op::punch ||
                                one.kind == Op::truncate || one.kind == Op::open_truncate;
@@ -137,7 +139,10 @@ std::vector<std::string> FuzzHazards::conditions_of(const FuzzOperation& one) co
   static const File new_file;
   const FilePtr found = find(one, one.file),
                 found_source = one.has(kHasSource) ? find(one, one.source) : nullptr;
-  const File &file = found ? *found : new_file, &source = found_source ? *found_source : new_file;
+  const File& source = found_source ? *found_source : new_file;
+  File file = found ? *found : new_file;
+  if (const auto earlier = sizes_before_group_.find(found); earlier != sizes_before_group_.end())
+    file.sizes.insert(earlier->second.begin(), earlier->second.end());
   const bool has_inline_data = !volume_.has("noinline-data");
   const bool ends_in_page =
       std::ranges::any_of(file.sizes, [](int64_t size) { return size % kPageBytes != 0; });

@@ -44,6 +44,8 @@ class FuzzHazards {
   std::map<std::pair<int, int>, FilePtr> descriptors_;  ///< by node and name
   bool may_fail_ = false;                               ///< any change may fail or be lost
   bool follows_concurrent_ = false;
+  /// The sizes before the changes of the current concurrent group, which a later operation may overtake.
+  std::map<FilePtr, std::set<int64_t>> sizes_before_group_;
 };
 
 }  // namespace o2lab

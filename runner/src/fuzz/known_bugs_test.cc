@@ -78,6 +78,12 @@ TEST(KnownFuzzBugs, OnlyTheOperationWithAHazardIsOmitted) {
   EXPECT_EQ(count_omitted("* gap", "node1 unlink a keep-open=1\nnode1 truncate a size=10"), 0U);
   EXPECT_EQ(count_omitted("* gap", "node1 unlink a\nnode1 truncate a size=10"), 1U);
   EXPECT_EQ(count_omitted("* gap", "node1 fill\nnode1 append a length=9\nnode1 truncate a size=8193"), 1U);
+  EXPECT_EQ(count_omitted("punch inline-target",
+                          "node1 fallocate b length=8192\nnode2 punch b offset=8192 length=1"),
+            0U);
+  EXPECT_EQ(count_omitted("punch inline-target",
+                          "node1 fallocate b length=8192 &\nnode2 punch b offset=8192 length=1"),
+            1U);
   EXPECT_EQ(count_omitted("* deletes",
                           "node1 link b source=a\nnode1 unlink a\nnode1 rename a source=b\nnode1 unlink a"),
             1U);
