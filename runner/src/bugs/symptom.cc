@@ -112,17 +112,23 @@ bool node_logs_match(const std::string& pattern, const CaseResult& result, const
 
 std::vector<Finding> unexplained_findings(const std::vector<Symptom>& symptoms, const CaseResult& result) {
   const auto any_symptom = [&](const auto& predicate) { return std::ranges::any_of(symptoms, predicate); };
-  std::set<int> nodes_with_symptom;  // nodes with a kernel report that shows a symptom
+  std::set<int> nodes_with_symptom;      // nodes with a kernel report that shows a symptom
+  std::set<int> nodes_with_killed_task;  // by such a report; the task keeps its spinlocks
   const auto is_known_report = [&](const Finding& finding, const std::vector<CaseKernelReport>& reports) {
     const int node = finding.nodes.empty() ? 0 : finding.nodes.front();
     bool known = any_symptom(
         [&](const Symptom& one) { return finding_line_matching(finding, one.finding_regex).has_value(); });
-    for (const CaseKernelReport& report : reports)
-      if (report.title == finding.seen && report.node == node)
-        known = known || (report.kind == name_of(ReportKind::panic) && nodes_with_symptom.contains(node)) ||
-                any_symptom([&](const Symptom& one) {
-                  return first_matching_line(report.text, one.console_regex).has_value();
-                });
+    for (const CaseKernelReport& report : reports) {
+      if (report.title != finding.seen || report.node != node) continue;
+      const auto is = [&](ReportKind kind) { return report.kind == name_of(kind); };
+      known = known || (is(ReportKind::panic) && nodes_with_symptom.contains(node)) ||
+              (is(ReportKind::soft_lockup) && contains(report.title, "spin_lock") &&
+               nodes_with_killed_task.contains(node)) ||
+              any_symptom([&](const Symptom& one) {
+                return first_matching_line(report.text, one.console_regex).has_value();
+              });
+      if (known && (is(ReportKind::bug) || is(ReportKind::oops))) nodes_with_killed_task.insert(node);
+    }
     if (known) nodes_with_symptom.insert(node);
     return known;
   };

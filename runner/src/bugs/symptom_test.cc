@@ -54,6 +54,18 @@ TEST(Symptom, AKnownReportCoversThePanicAndDeathOfItsNode) {
   EXPECT_FALSE(explains({"soft lockup", ""}, dies(2)));
 }
 
+TEST(Symptom, AKnownCrashCoversALockupOnTheSpinlockThatItLeftBehind) {
+  const auto explains_lockup = [](ReportKind first, const std::string& function) {
+    return explains({"in dlm_x", ""}, recorded("A.a", [&](CaseRecord& record) {
+                      record_report(record, first, "report in dlm_x");
+                      record_report(record, ReportKind::soft_lockup, "soft lockup in " + function);
+                    }));
+  };
+  EXPECT_TRUE(explains_lockup(ReportKind::bug, "native_queued_spin_lock_slowpath"));
+  EXPECT_FALSE(explains_lockup(ReportKind::bug, "ocfs2_fault"));
+  EXPECT_FALSE(explains_lockup(ReportKind::warning, "native_queued_spin_lock_slowpath"));
+}
+
 TEST(Symptom, TheWordingOfAnEarlierReleaseMatches) {
   EXPECT_TRUE(explains_in_mkdir("ended with 1", [](CaseRecord& record) {
     record.fail(FailureClass::expectation,
