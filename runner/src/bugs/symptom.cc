@@ -128,6 +128,7 @@ std::vector<Finding> unexplained_findings(const std::vector<Symptom>& symptoms, 
                 return first_matching_line(report.text, one.console_regex).has_value();
               });
       if (known && (is(ReportKind::bug) || is(ReportKind::oops))) nodes_with_killed_task.insert(node);
+      if (is(ReportKind::panic)) nodes_with_killed_task.erase(node);
     }
     if (known) nodes_with_symptom.insert(node);
     return known;
@@ -146,6 +147,8 @@ std::vector<Finding> unexplained_findings(const std::vector<Symptom>& symptoms, 
           out.push_back(part);
     }
   }
+  nodes_with_symptom.clear();
+  nodes_with_killed_task.clear();
   for (const Finding& finding : result.retried_findings)
     if (finding.kind == FindingKind::kernel_report && !is_known_report(finding, result.retried_reports))
       out.push_back(finding);
