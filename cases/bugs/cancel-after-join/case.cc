@@ -8,6 +8,7 @@ namespace {
 
 LAB_CASE(
     Bug, CancelAfterJoin, Nightly(), ReproOnly(), Volumes(2), Until(Ready::heartbeat), UserMode(),
+    FromPart("10"),
     Guards(
         "a member that has already admitted a joining node receives no cancel message when another member refuses that node")) {
   for (Node* member : lab.nodes({1, 2})) lab.o2cb().mount(*member);

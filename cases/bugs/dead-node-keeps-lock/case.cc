@@ -7,7 +7,7 @@ namespace o2lab {
 namespace {
 
 LAB_CASE(
-    Bug, DeadNodeKeepsLock, Nightly(), ReproOnly(), UserMode(),
+    Bug, DeadNodeKeepsLock, Nightly(), ReproOnly(), UserMode(), FromPart("10"),
     Guards(
         "the lock of a node is freed if the node dies after it has sent the lock's state to the recovery master")) {
   const auto master =

@@ -8,6 +8,7 @@ namespace {
 
 LAB_CASE(
     Bug, JoinRefusedForEver, Nightly(), Nodes(3), Volumes(2), Until(Ready::heartbeat), UserMode(),
+    FromPart("10"),
     Guards(
         "a mount fails at once, and does not block other mounts, when a member has unlinked the joining node")) {
   Node& member = lab.node(1);
