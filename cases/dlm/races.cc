@@ -6,6 +6,7 @@
 #include "caseapi/lab.h"
 #include "caseapi/unlock_sleeps.h"
 #include "reproducer/reproducer_program.h"
+#include "stack/file_systems.h"
 #include "workload/contention_totals.h"
 
 namespace o2lab {
@@ -78,6 +79,22 @@ void check_increments(Lab& lab, const ContentionTotals& totals) {
         lab.fail_with_data_corruption(fmt::format("{}: {}", node->name(), error));
 }
 
+/// Two nodes that drop a deleted file at the same time may each see the open lock of the other. OCFS2 leaves
+/// such a file to its periodic orphan scan. A node omits a scan if another has run one since its last turn.
+void wait_for_orphan_scan(Lab& lab) {
+  constexpr Duration kScanPeriod = 305s;
+  std::vector<std::unique_ptr<RemoteProcess>> watchers;
+  for (Node* node : lab.nodes())
+    watchers.push_back(
+        node->start("scans() { grep -o 'OrphanScan => Local: [0-9]*' /sys/kernel/debug/ocfs2/*/fs_state; }; "
+                    "before=$(scans) || exit; while [ \"$(scans)\" = \"$before\" ]; do sleep 10; done"));
+  lab.wait_until("an orphan scan", 2 * kScanPeriod + 20s, [&] {
+    return PredicateResult{!std::ranges::all_of(watchers, &RemoteProcess::running), "no node has run one"};
+  });
+  for (const auto& watcher : watchers)
+    if (!watcher->running()) wait_for_output(lab, "the watcher of the scans", *watcher);
+}
+
 LAB_CASE(
     Races, ContendersSurviveSleepsAfterUnlocks, Nightly(), TakesLong(), NeedsModules("o2sleep"),
     Guards(
@@ -98,6 +115,7 @@ LAB_CASE(
   lab.record().add_metric("contending_steps", static_cast<double>(totals.steps()));
   for (Node* node : lab.nodes())
     EXPECT_TRUE(has_slept_in_lock_manager(lab, *node)) << node->name() << " never slept in its lock manager";
+  if (file_system_of(lab.topology()).has("ocfs2")) wait_for_orphan_scan(lab);
 }
 
 }  // namespace races_cases
