@@ -14,8 +14,9 @@ nfs_mount node3
 # The file stays open, because OCFS2 may commit its journal after the last close.
 holder=$(node3 'exec 3>/nfs/file && { setsid sleep 900 >/dev/null 2>&1 & echo $!; }')
 node3 'xfs_io -f -c "pwrite -q -S 0x61 -b 1m 0 2m" /run/data'
-# By default, the journal is committed after 5 s, which may be before the kill.
-node1 'mount -o remount,commit=600 /mnt && sync'
+# By default, the journal is committed after 5 s, which may be before the kill. For --options-mode, see the bug
+# remount-fails-on-dlm.
+node1 'mount --options-mode ignore -o remount,commit=600 /mnt && sync'
 # The client sends data that needs several requests as unstable writes, and then a COMMIT.
 node3 'dd if=/run/data of=/nfs/file bs=1M conv=fsync,notrunc'
 node3 'grep -E "COMMIT: [1-9]" /proc/self/mountstats'

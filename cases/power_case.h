@@ -13,8 +13,7 @@ namespace o2lab {
 inline void remount_with_write_barriers(Lab& lab) {
   on_each(lab.survivors(), [&](Node& node) {
     for (int volume = 0; volume < lab.spec().volumes; ++volume)
-      node.sh(fmt::format("mount -o remount,{} {}", equivalent_mount_options(lab, "barrier=1"),
-                          o2cb_script::mount_point(volume)));
+      node.sh(remount_command(equivalent_mount_options(lab, "barrier=1"), volume));
   });
 }
 

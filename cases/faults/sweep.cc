@@ -7,6 +7,7 @@
 #include "caseapi/recovery_master.h"
 #include "caseapi/series_parts.h"
 #include "caseapi/triggers.h"
+#include "caseapi/volume_commands.h"
 #include "sweep/scenarios.h"
 
 namespace o2lab {
@@ -103,7 +104,7 @@ LAB_CASE(
   held.release();
   reader->wait(Deadline::in(30s)).check();
 
-  victim.sh("mount -o remount,commit=3600 /mnt; mkdir /mnt/dir; sync");
+  victim.sh(remount_command("commit=3600") + " && mkdir /mnt/dir && sync");
   const TriggeredFault death = lab.kill_at(before_write("commit").from(2).nth(2), NodeRole::writer());
   const auto writer =
       victim.start("read go; cd /mnt/dir; for name in first second; do : >$name; sync $name; done");

@@ -29,4 +29,11 @@ std::string reformat_command(Lab& lab, int block_bytes, int cluster_bytes, const
   return o2cb_script::mkfs(topology, 0);
 }
 
+std::string remount_command(const std::string& options, int volume) {
+  // The current options are passed explicitly, without the one that causes the bug remount-fails-on-dlm.
+  return fmt::format(
+      "mount --options-mode ignore -o \"remount,$(grep ' {1} ' /proc/mounts | cut -d' ' -f4 | sed /cluster_stack=pcmk/s/,heartbeat=none//),{0}\" {1}",
+      options, o2cb_script::mount_point(volume));
+}
+
 }  // namespace o2lab

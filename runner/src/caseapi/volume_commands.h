@@ -15,4 +15,7 @@ std::string equivalent_mount_options(const Lab& lab, const std::string& options)
 /// ignores `cluster_bytes` and `features`.
 std::string reformat_command(Lab& lab, int block_bytes, int cluster_bytes, const std::string& features);
 
+/// Returns the command that adds `options` to those of a mounted volume.
+std::string remount_command(const std::string& options, int volume = 0);
+
 }  // namespace o2lab
