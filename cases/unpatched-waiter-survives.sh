@@ -13,6 +13,9 @@ nodes_have_recovered() {
   done
 }
 
+# With SERIES=none, the kernel `patched` lacks the fix too.
+node2 'grep -qw dlm_all_nodes_have /proc/kallsyms'
+
 node4 'echo a >/mnt/file; sync'
 # All nodes take the lock of the directory, but only node4 knows the locks of the file.
 nodes 'test ! -e /mnt/missing'
