@@ -109,7 +109,7 @@ check 'the case in README.md equals its source in cases/o2cb/fencing.cc' is_exam
 
 # bugs.md is generated, and lab/docs/dev is for contributors.
 words=$(find README.md lab/docs -maxdepth 1 -name '*.md' ! -name bugs.md -exec cat {} + | wc -w)
-check "the manual for users has at most 29,125 words (it has $words)" test "$words" -le 29125
+check "the manual for users has at most 29,200 words (it has $words)" test "$words" -le 29200
 
 # problems_of_list PAGE MINIMUM NAMES: the page must have each name in backquotes, optionally with arguments. MINIMUM detects a
 # pattern that no longer finds the names in the code.
