@@ -147,4 +147,8 @@ sed 's/Added/Open/; s/^bad = .*/bad = {}/' "$tmp/tree/cases/bugs/added/bug.toml"
 check 'write-list.sh: groups the bugs by state, those without a fix first' test \
   "$(grep -oE '^(## .*|\| \[[a-z]+)' "$tmp/tree/lab/docs/bugs.md" | tr -d '\n')" = '## Without a fix| [open## Fixed by the lab| [added'
 
+# Without that symbol, the case would be a known failure on every kernel.
+symbol=$(grep -oP 'grep -qw \K\w+(?= /proc/kallsyms)' "$repository/cases/unpatched-waiter-survives.sh")
+check 'unpatched-waiter-survives.sh: a fix defines the symbol that it looks for' grep -q "^+bool $symbol(" "$repository"/kernel-config/fixes/*.patch
+
 summary
