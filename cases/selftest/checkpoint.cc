@@ -54,6 +54,11 @@ LAB_CASE(Checkpoint, NobodyNoticesThatTimeStoodStill, OnStack("o2cb"),
   });
   for (const Event& event : changes)
     ADD_FAILURE() << "node" << event.node << ": " << event.kind << " " << event.fields.dump();
+  // Any lab may restore the checkpoint, also one whose clock has skipped nothing yet.
+  if (restored) {
+    EXPECT_LE(std::stoll(lab.node(1).sh("stat -c %Y /mnt/lost+found")), std::time(nullptr))
+        << "the volume was formatted in the future";
+  }
   const NodeSet all = numbers_of(lab.nodes());
   for (Node* node : lab.nodes()) {
     EXPECT_EQ(lab.o2cb().live_nodes(*node), all) << node->name();

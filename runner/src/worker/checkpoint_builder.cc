@@ -46,6 +46,15 @@ void expect_power_off(Cluster& cluster, FenceOracle& oracle) {
       oracle.expect(node->number(), Cause::host_power, within(30s), Clock::now());
 }
 
+/// The clock of this lab may be hours ahead of the lab that restores the checkpoint, and a restore must not
+/// set the date back. Pacemaker would ignore a failed monitor that seems older than the last successful one.
+void set_date_before_that_of_host(Cluster& cluster) {
+  constexpr Duration kMaxSetUpTime = 1h;
+  const Duration lead(wall_offset_ns() - current_wall_offset_ns());
+  const std::string command = fmt::format("date -us @$(($(date +%s) - {}))", (lead + kMaxSetUpTime) / 1s);
+  on_each(cluster.running_nodes(), [&](Node& node) { node.sh(command); });
+}
+
 }  // namespace
 
 bool abandon_failed_restore(const Error& error, LabContext& lab, LiveCluster& live, CaseEvidence& evidence,
@@ -84,7 +93,10 @@ void CheckpointBuilder::build(const CaseSpec& spec, const nlohmann::json& inputs
   const TimePoint begun = Clock::now();
   const size_t position = lab_.events().position();
   create_cluster_from_bases(plan);
-  run_as_part_of_case([&] { live_cluster_.boot_to_ready_state(spec); });
+  run_as_part_of_case([&] {
+    set_date_before_that_of_host(live_cluster_.cluster());
+    live_cluster_.boot_to_ready_state(spec);
+  });
   expect_power_off(live_cluster_.cluster(), evidence_.oracle);
   live_cluster_.cluster().save();
   const nlohmann::json replayed = events_to_replay(
