@@ -44,6 +44,7 @@ struct RunArguments : CaseChoice {
   bool runs_xfstests = false;     ///< the selected cases are tests of xfstests
   bool random_order = false;      ///< start the tests in an order that the seed determines
   std::string xfstests_baseline;  ///< --baseline; empty: the shipped one
+  bool compares_with_unpatched = false;
 };
 
 /// Returns the number of workers and the trial timeout that the options ask for.

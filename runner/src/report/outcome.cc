@@ -125,8 +125,10 @@ RunResult read_run(const fs::path& run_dir) {
     return with_suite_tests_as_cases(run_from_journal(Journal::read(run_dir)), run_dir);
   RunResult run = read_results(run_dir);
   if (!Journal::is_unfinished(run_dir)) {
-    run.unmet = unmet_pass_conditions(
-        run, parse_completion_options(Journal::read_request(run_dir)).fail_on_skipped_cases);
+    // Only earlier releases did not store the conditions.
+    if (run.unmet.empty())
+      run.unmet = unmet_pass_conditions(
+          run, parse_completion_options(Journal::read_request(run_dir)).fail_on_skipped_cases);
     return run;
   }
   // If a run was resumed and then killed, its results.json dates from before the resume. Use the journal

@@ -32,6 +32,14 @@ TEST(ShippedBaselines, AMissingFixExcusesOnlyItsOwnTests) {
   EXPECT_FALSE(baseline.contains({"o2cb", "generic/001"}));
 }
 
+TEST(ShippedBaselines, SymlinkMembershipHasTheOutcomesOfO2cb) {
+  const ShippedXfstestsBaselines shipped(repository_root());
+  EXPECT_EQ(shipped.patched().at({"symlink", "generic/448"}).kind, Outcome::pass);
+  EXPECT_EQ(shipped.for_kernel_with({"seek-at-negative-offset"}).at({"symlink", "generic/448"}).kind,
+            Outcome::fail);
+  EXPECT_THAT(shipped.bugs_that_hang({"symlink", "generic/731"}), testing::SizeIs(1));
+}
+
 TEST(ShippedBaselines, ASlowOrFailingTestIsNoKnownHang) {
   const ShippedXfstestsBaselines shipped(repository_root());
   EXPECT_THAT(shipped.bugs_that_hang({"o2cb", "generic/731"}),

@@ -7,6 +7,7 @@
 #include "base/refusal_for_test.h"
 #include "report/outcome.h"
 #include "xfstests/test_verdict.h"
+#include "xfstests/unpatched_comparison.h"
 
 namespace o2lab {
 namespace summary_test {
@@ -141,6 +142,45 @@ Configuration o2cb: 15 tests
       2 no dax
       1 interrupted
 )");
+}
+
+CaseResult unpatched(CaseResult result) {
+  result.flavour = "stock@none";
+  return result;
+}
+
+using DueTests = std::map<XfstestName, unsigned>;
+
+TEST(UnpatchedComparison, OnlyUnexplainedOutcomesNeedARun) {
+  CaseResult known = failed("002"), with_symlinks = failed("003");
+  known.expected = "a known bug";
+  with_symlinks.name = "symlink/generic/003";
+  const UnpatchedComparison comparison({passed("001"), known, with_symlinks, skipped("004", "no feature")},
+                                       "stock@none");
+  EXPECT_TRUE(comparison.due_tests() ==
+              DueTests({{{"o2cb", "generic/003"}, 0}, {{"o2cb", "generic/004"}, 0}}));
+}
+
+TEST(UnpatchedComparison, FailureNeedsAllItsSymptomsInOneOfThreeRuns) {
+  std::vector<CaseResult> results{failed("001", "bad\n", 1)};
+  for (const CaseResult& other : {passed("001"), failed("001"), timed_out("001")}) {
+    EXPECT_EQ(UnpatchedComparison(results, "stock@none").due_tests().size(), 1U);
+    results.push_back(unpatched(other));
+  }
+  const UnpatchedComparison comparison(results, "stock@none");
+  EXPECT_TRUE(comparison.due_tests().empty());
+  EXPECT_FALSE(comparison.ends_alike_unpatched(results[0]));
+  EXPECT_TRUE(comparison.ends_alike_unpatched(failed("001")));
+  EXPECT_FALSE(comparison.ends_alike_unpatched(failed("001", "worse\n")));
+  EXPECT_FALSE(comparison.ends_alike_unpatched(failed("002")));
+}
+
+TEST(UnpatchedComparison, SkipIsNewOnlyIfTheUnpatchedKernelRunsTheTest) {
+  const UnpatchedComparison comparison(
+      {skipped("001", "a"), skipped("002", "a"), unpatched(skipped("001", "a")), unpatched(passed("002"))},
+      "stock@none");
+  EXPECT_THAT(newly_skipped_xfstests(comparison.own_results(), comparison.outcomes()),
+              testing::ElementsAre("o2cb/generic/002"));
 }
 
 }  // namespace summary_test

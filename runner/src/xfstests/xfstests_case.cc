@@ -231,6 +231,15 @@ XfstestName split_xfstest_name(const std::string& name) {
   return {name.substr(0, slash), name.substr(slash + 1)};
 }
 
+XfstestName mainline_counterpart_of(XfstestName name) {
+  if (name.configuration == "symlink") name.configuration = "o2cb";
+  return name;
+}
+
+std::string case_name_of_xfstest(const XfstestName& name) {
+  return fmt::format("{}.{}/{}", kXfstestsSuite, name.configuration, name.test);
+}
+
 std::string register_xfstest(const fs::path& dir, const Xfstest& test,
                              const XfstestsConfiguration& configuration, const fs::path& topology,
                              Duration limit, bool may_hang) {

@@ -18,6 +18,9 @@ struct XfstestName {
 };
 /// Splits CaseSpec::name or CaseResult::name.
 XfstestName split_xfstest_name(const std::string& name);
+/// Returns the same test in the nearest configuration that an unpatched kernel can run.
+XfstestName mainline_counterpart_of(XfstestName name);
+std::string case_name_of_xfstest(const XfstestName& name);
 
 /// Registers a test of the suite in `dir`, and returns the full name of the case. The directory of the file
 /// `topology` must have the suite's disk and set-up script. `limit` is in real time. With `may_hang`, the

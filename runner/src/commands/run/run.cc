@@ -107,6 +107,7 @@ int run_cases(const RunArguments& given, const StopFd& stop) {
   assign_lockdep_kernel(options.run, cases_selected_by(options));
   assign_kernels_with_modules(options.run, options, stop);
   build_layers_for_cases(options.run, cases_selected_by(options), stop);
+  if (options.compares_with_unpatched) prepare_unpatched_comparison(options, stop);
   if (options.build_only) return 0;
   const ExpectedFailures expected = expected_failures_for_run(options);
   if (options.known_bugs == "verify") return verify_omissions(options, expected, stop);

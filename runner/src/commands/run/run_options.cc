@@ -104,6 +104,13 @@ void add_xfstests_run_options(Args& args, RunArguments& options) {
       .needs(suite)
       .excludes(args.declared_option("--against"))
       .group(kXfstestsOptionGroup);
+  args.add_flag(
+          "--compare-unpatched", options.compares_with_unpatched,
+          "Run each skipped test and each unexplained failure on the same source without patches too, and fail only if the test ends differently there")
+      .needs(suite)
+      .excludes(args.declared_option("--against"))
+      .excludes(args.declared_option("--baseline"))
+      .group(kXfstestsOptionGroup);
 }
 
 /// Returns true for patterns such as 'Cost.*', with which the default selection would run nothing.

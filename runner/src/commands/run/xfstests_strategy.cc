@@ -5,17 +5,29 @@
 
 #include <algorithm>
 
+#include "base/error.h"
 #include "base/user_text.h"
 #include "bugs/kernel_bugs.h"
+#include "cli/case_requirements.h"
+#include "cli/prepare_run.h"
+#include "judge/bug_effects.h"
+#include "kernel/kernel_ref.h"
 #include "xfstests/shipped_baseline.h"
 #include "xfstests/summary.h"
+#include "xfstests/unpatched_comparison.h"
 
 namespace o2lab {
 
 namespace {
 
-/// The value of Trial::side for the second run of a test.
-constexpr int kXfstestRerun = 1;
+/// The values of Trial::side for the second run of a test, and for a run on the unpatched kernel.
+constexpr int kXfstestRerun = 1, kXfstestUnpatched = 2;
+
+/// Returns nothing without --compare-unpatched.
+std::optional<std::string> compared_kernel_of(const RunArguments& options) {
+  if (!options.compares_with_unpatched) return std::nullopt;
+  return KernelRef(options.run.flavour).base().name() + "@none";
+}
 
 }  // namespace
 
@@ -40,6 +52,26 @@ NamedBaseline load_xfstests_baseline(const RunArguments& options) {
   return {
       fmt::format("{}{}", kUnpatchedXfstestsBaseline, bugs.fixed.empty() ? "" : ", without the fixed bugs"),
       outcomes};
+}
+
+void prepare_unpatched_comparison(const RunArguments& options, const StopFd& stop) {
+  RunOptions unpatched = options.run;
+  unpatched.flavour = compared_kernel_of(options).value();
+  if (load_kernel(options.run.repository, options.run.flavour)
+          .info.value("patches", nlohmann::json())
+          .empty())
+    fail(ErrorKind::input, "--compare-unpatched: the kernel {} has no patches: omit the option",
+         kernel_name_for_users(options.run.flavour));
+  std::vector<const RegisteredCase*> cases;
+  for (const RegisteredCase* one : cases_selected_by(options)) {
+    const XfstestName name = split_xfstest_name(one->spec.name), other = mainline_counterpart_of(name);
+    if (find_case(case_name_of_xfstest(other)) == nullptr)
+      fail(ErrorKind::input, "--compare-unpatched: {0} is compared with {1}: use -c {1},{0}",
+           name.configuration, other.configuration);
+    if (other == name) cases.push_back(one);
+  }
+  if (options.resume_dir.empty()) build_for_cases(unpatched, cases, stop);
+  build_layers_for_cases(unpatched, cases, stop);
 }
 
 XfstestsStrategy::XfstestsStrategy(const RunArguments& options, const ExpectedFailures& expected,
@@ -70,6 +102,25 @@ void XfstestsStrategy::run(WorkerPool& pool) {
   // GoogleTest has waited only for the first result of each test.
   has_finished_first_runs_ = true;
   pool.run(*this);
+  if (arguments_.compares_with_unpatched) run_due_tests_unpatched(pool);
+}
+
+void XfstestsStrategy::run_due_tests_unpatched(WorkerPool& pool) {
+  const std::string kernel = compared_kernel_of(arguments_).value();
+  // --resume would take a result with the number of a round for a result of that round.
+  const auto first_repetition = static_cast<unsigned>(round_count()) + 1;
+  // The due tests stay the same if the pool has stopped, or if their runs have no outcome.
+  for (std::map<XfstestName, unsigned> due, last;
+       (due = UnpatchedComparison(pool.result().cases, kernel).due_tests()) != last; last = due) {
+    for (const auto& [name, runs] : due)
+      reruns_.push_back({.test = case_name_of_xfstest(name),
+                         .repetition = first_repetition + runs,
+                         .kernel = kernel,
+                         .known_red = true,
+                         .side = kXfstestUnpatched,
+                         .label = "unpatched"});
+    pool.run(*this);
+  }
 }
 
 std::optional<Trial> XfstestsStrategy::next_trial(const Trial* last) {
@@ -86,6 +137,11 @@ std::optional<Trial> XfstestsStrategy::next_trial(const Trial* last) {
 }
 
 void XfstestsStrategy::on_result(const Trial& trial, CaseResult& result) {
+  if (trial.side == kXfstestUnpatched) {
+    result.flavour = trial.kernel;  // a result from a dead worker has no kernel yet
+    if (result.verdict == Verdict::fail) result.expected = "this is the run on the unpatched kernel";
+    return fmt::print(stderr, "o2lab: {} on the unpatched kernel: {}\n", trial.test, name_of(result.verdict));
+  }
   if (const std::optional<std::string> known = baseline_.known_failure(result)) result.expected = *known;
   if (trial.side == kXfstestRerun) {
     expected_.apply_to_result(result, run_dir());
@@ -100,15 +156,34 @@ void XfstestsStrategy::on_result(const Trial& trial, CaseResult& result) {
 Strategy::Conclusion XfstestsStrategy::conclude(WorkerPool& pool) {
   Conclusion out = RunStrategy::conclude(pool);
   RunResult& run = pool.result();
+  const UnpatchedComparison comparison(run.cases, compared_kernel_of(arguments_));
+  // The history and the exit code are about the kernel under test.
+  run.cases = comparison.own_results();
+  for (CaseResult& result : run.cases) {
+    if (result.verdict != Verdict::fail || !result.expected.empty() ||
+        !comparison.ends_alike_unpatched(result))
+      continue;
+    result.expected = "the unpatched kernel fails in the same way";
+    result.add_metric(bug_effect::kAcceptedMetric, 1);
+  }
+  if (arguments_.compares_with_unpatched && run.unfinished.empty() && !comparison.due_tests().empty())
+    run.unfinished = "results on the unpatched kernel are missing";
+  XfstestsBaseline outcomes = comparison.outcomes();
   // Many tests probe the feature that they test, and skip themselves if it is broken. The shipped baseline
   // may be from a kernel with other options.
-  if (const std::vector<std::string> skipped = newly_skipped_xfstests(run.cases, baseline_.outcomes);
-      !skipped.empty() && !arguments_.xfstests_baseline.empty())
-    out.remark = run.unmet.emplace_back(
-        fmt::format("--baseline: these tests are newly skipped: {}", fmt::join(skipped, " ")));
+  const bool has_own_baseline = !arguments_.xfstests_baseline.empty();
+  if (const std::vector<std::string> skipped =
+          newly_skipped_xfstests(run.cases, has_own_baseline ? baseline_.outcomes : outcomes);
+      !skipped.empty())
+    out.remark = run.unmet.emplace_back(fmt::format("{}: these tests are newly skipped: {}",
+                                                    has_own_baseline ? "--baseline" : "--compare-unpatched",
+                                                    fmt::join(skipped, " ")));
+  outcomes.insert(baseline_.outcomes.begin(), baseline_.outcomes.end());
   const std::string kernel = describe(load_kernel(arguments_.run.repository, arguments_.run.flavour));
-  const std::string summary = fmt::format("xfstests on {}\nBaseline: {}\n{}", kernel, baseline_.name,
-                                          xfstests_summary(run.cases, baseline_.outcomes));
+  const std::string summary =
+      fmt::format("xfstests on {}\nBaseline: {}{}\n{}", kernel,
+                  arguments_.compares_with_unpatched ? "runs on the unpatched kernel, and " : "",
+                  baseline_.name, xfstests_summary(run.cases, outcomes));
   out.files["xfstests.txt"] = summary;
   out.files["xfstests.tsv"] = format_xfstests_baseline(outcomes_of_xfstests(run.cases), kernel);
   out.text = "\n" + summary;

@@ -21,6 +21,9 @@ struct NamedBaseline {
 /// Reads the file of --baseline, or else the shipped baseline that fits the kernel's fixes.
 NamedBaseline load_xfstests_baseline(const RunArguments& options);
 
+/// Builds the kernel for --compare-unpatched. Throws ErrorKind::input if the tests cannot be compared.
+void prepare_unpatched_comparison(const RunArguments& options, const StopFd& stop);
+
 class XfstestsStrategy : public RunStrategy {
  public:
   /// `options`, `expected` and `baseline` must outlive the strategy.
@@ -36,6 +39,7 @@ class XfstestsStrategy : public RunStrategy {
 
  private:
   void rerun_if_different(const CaseResult& result);
+  void run_due_tests_unpatched(WorkerPool& pool);
 
   const RunArguments& arguments_;
   const ExpectedFailures& expected_;
