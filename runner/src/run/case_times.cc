@@ -113,8 +113,19 @@ RecordedTimes::RecordedTimes(const fs::path& repository, const fs::path& history
   };
   add_medians(times_in_history(history_file, flavour, stored_topology_name(topology)));
   add_medians(times_in_history(history_file));
-  for (const auto& [name, times] : read_case_times(repository))
-    durations_.emplace(name, duration_of_seconds(times.seconds_with_tcg()));
+  const CaseTimesByName table = read_case_times(repository);
+  std::vector<double> ratios;
+  for (const auto& [name, duration] : durations_)
+    for (const std::string& key : {name, name.substr(0, name.find('/'))})
+      if (const auto row = table.find(key); row != table.end() && row->second.cpu_seconds > 0) {
+        ratios.push_back(to_seconds(duration) / row->second.seconds_with_tcg());
+        break;
+      }
+  constexpr size_t kMinCasesForScale = 10;
+  is_scaled_to_host_ = ratios.size() >= kMinCasesForScale;
+  const double scale = is_scaled_to_host_ ? median(ratios) : 1;
+  for (const auto& [name, times] : table)
+    durations_.emplace(name, duration_of_seconds(scale * times.seconds_with_tcg()));
 }
 
 RecordedTimes::RecordedTimes(const RunOptions& options)

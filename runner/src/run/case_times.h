@@ -46,18 +46,22 @@ class RecordedTimes {
   explicit RecordedTimes(const RunOptions& options);
 
   /// Returns the median real time of the last five results, preferably on the same kernel and topology, or
-  /// else the estimate from the table. A case without a record gets the time of its base case, of its
-  /// bug.toml, or the median of its variants or of its suite. Zero means that nothing is comparable.
+  /// else the estimate from the table, scaled to the speed that the history shows. A case without a record
+  /// gets the time of its base case, of its bug.toml, or the median of its variants or of its suite. Zero
+  /// means that nothing is comparable.
   Duration expected_duration(const std::string& name) const;
   /// The same, but never zero: the last resort is the median of all cases, or their maximum for a long case.
   Duration duration_for_planning(const std::string& name) const;
   const std::map<std::string, Duration>& expected_durations() const { return durations_; }
+  /// False if the history has too few cases to scale the table to this host.
+  bool is_scaled_to_host() const { return is_scaled_to_host_; }
 
  private:
   /// Returns the recorded seconds of the cases whose names start with `prefix`.
   std::vector<double> seconds_of_cases(const std::string& prefix) const;
 
   std::map<std::string, Duration> durations_;
+  bool is_scaled_to_host_ = false;
 };
 
 /// Returns the times of the newest pass of each case under TCG. `results` is sorted newest first.

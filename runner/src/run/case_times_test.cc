@@ -7,6 +7,8 @@
 #include "base/temporary_dir.h"
 #include "campaign/fuzz_trials.h"
 #include "caseapi/case_stacks.h"
+#include "report/example_run_for_test.h"
+#include "report/history.h"
 #include "worker/lab_context.h"
 
 namespace o2lab::case_times_test {
@@ -55,6 +57,24 @@ TEST(CaseTimes, CaseWithoutARecordGetsTheTimeOfItsRelatives) {
   EXPECT_EQ(times.expected_duration("New.A"), 0s);
   EXPECT_EQ(times.duration_for_planning("New.A"), 10s);
   EXPECT_FALSE(times.expected_durations().contains("S.New")) << "an estimate is not a record";
+}
+
+TEST(CaseTimes, TableIsScaledToTheSpeedInTheHistory) {
+  const TemporaryDir dir{testing::TempDir()};
+  fs::create_directory(dir.path() / "cases");
+  RunResult run = example_run();
+  run.cases.clear();
+  std::string table = "S.NotRun 1 0 7\n";
+  for (int i = 0; i < 10; ++i) {
+    CaseResult& one = run.cases.emplace_back();
+    one.suite = "S";
+    one.name = fmt::format("Case{}/dlm", i);
+    one.host_time = 30s;
+    table += fmt::format("S.Case{} 1 0 10\n", i);
+  }
+  write_file(dir.path() / "cases/times.tsv", table);
+  RunHistory(dir.path() / "history.db").add(run, dir.path() / run.id);
+  EXPECT_EQ(RecordedTimes(dir.path(), dir.path() / "history.db", "", "").expected_duration("S.NotRun"), 21s);
 }
 
 TEST(CaseTimes, KvmIsForCasesThatComputeMoreThanTheyWait) {

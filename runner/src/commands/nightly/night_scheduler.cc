@@ -6,6 +6,7 @@
 #include "commands/nightly/investigations.h"
 #include "commands/nightly/night_builds.h"
 #include "commands/nightly/night_cases.h"
+#include "commands/nightly/night_forecast.h"
 #include "commands/nightly/night_item_runner.h"
 #include "commands/nightly/night_matrix.h"
 
@@ -169,6 +170,7 @@ MainError run_night_shard(Night& night) {
   const bool is_only_host = night.options.action != "shard";
   fs::remove(night.shard_file(night.shard, "done"));
   fs::remove(night.dir / "reported");
+  print_night_forecast(night);
   // Without a share of their own, the searches of earlier nights would never end on a host that is always
   // busy.
   const auto continue_searches = [&](Night& own) {

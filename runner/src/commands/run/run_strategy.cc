@@ -139,7 +139,8 @@ void RunStrategy::on_result(const Trial& trial, CaseResult& result) {
 /// Reports the end of a case at once. GoogleTest prints its lines in its own order, possibly minutes later.
 void RunStrategy::print_progress(const CaseResult& result) {
   const std::string ended =
-      fmt::format("{}: {} after {}", result.full_name(), name_of(result.verdict), human(result.waited()));
+      fmt::format("{}: {} after {}{}", result.full_name(), name_of(result.verdict), human(result.waited()),
+                  result.failed_as_expected() ? ", as expected" : "");
   ++finished_trials_;
   if (options_.until_fail || rate_estimator_)
     return fmt::print(stderr, "o2lab: finished case {}: {}\n", finished_trials_, ended);
