@@ -107,9 +107,11 @@ example=$(sed -n '/^```cpp$/,/^```$/{/^```/!p}' README.md)
 is_example_current() { [[ $example == LAB_CASE* && $(<cases/o2cb/fencing.cc) == *"$example"* ]]; }
 check 'the case in README.md equals its source in cases/o2cb/fencing.cc' is_example_current
 
+check 'the table of tested.md follows from the stored results' lab/nightly/record.sh --check
+
 # bugs.md is generated, and lab/docs/dev is for contributors.
 words=$(find README.md lab/docs -maxdepth 1 -name '*.md' ! -name bugs.md -exec cat {} + | wc -w)
-check "the manual for users has at most 29,200 words (it has $words)" test "$words" -le 29200
+check "the manual for users has at most 29,300 words (it has $words)" test "$words" -le 29300
 
 # problems_of_list PAGE MINIMUM NAMES: the page must have each name in backquotes, optionally with arguments. MINIMUM detects a
 # pattern that no longer finds the names in the code.

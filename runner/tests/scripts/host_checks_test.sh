@@ -76,5 +76,23 @@ jq -n '{accel: "kvm+tcg", host: {clock: "auto"}, topology: "kernel-defaults", ke
 check 'record-times.sh refuses a directory without results' fails_with 'no readable results.json' "$tmp/lab/record-times.sh" "$tmp"
 check 'record-times.sh records medians and keeps other cases' \
   test "$(grep -v '^#' "$tmp/cases/times.tsv" | xargs)" = 'S.A 3 3 1.5 S.Old 2 3 4 Script.IsShipped 3 1 1.5'
+printf 'Script.IsShipped\t3\t1\t0.5\n' >"$tmp/cases/times.tsv"
+"$tmp/lab/record-times.sh" --add "$tmp/run" >/dev/null
+check 'record-times.sh --add scales new cases to the host of the table' \
+  test "$(grep -v '^#' "$tmp/cases/times.tsv" | xargs)" = 'S.A 3 2 0.5 Script.IsShipped 3 1 0.5'
+printf 'S.Old\t2\t3\t4\n' >"$tmp/cases/times.tsv"
+check 'record-times.sh --add needs a recorded case' fails_with 'no recorded case' "$tmp/lab/record-times.sh" --add "$tmp/run"
+
+mkdir "$tmp/lab/nightly" "$tmp/lab/docs"
+cp "$repository/lab/nightly/record.sh" "$tmp/lab/nightly/"
+printf '%s\n' '| configuration |' '|---|' '| old |' '' '| other |' >"$tmp/lab/docs/tested.md"
+record_night() {
+  jq -n "{configurations: {idle: {cells: {a: {}}}, main: {kernel: \"K\", cells: ($1 | map_values({result: .}))}}}" >"$tmp/run/matrix.json"
+  "$tmp/lab/nightly/record.sh" "$tmp/run" >/dev/null
+}
+record_night '{a: "known", b: "fail", c: "error", removed: "skip"}'
+record_night '{a: null, b: "pass", c: null, new: null}'
+check 'record.sh adds up nights, and changes only its table' \
+  test "$(tr -d '`' <"$tmp/lab/docs/tested.md" | paste -sd/)" = '| configuration |/|---|/| main | K | 1 | 1 | 0 | 1 | 1 |//| other |'
 
 summary
