@@ -46,10 +46,11 @@ int main(void) {
   run("echo 5 >/proc/sys/kernel/watchdog_thresh && echo 1 >/proc/sys/kernel/softlockup_panic");
   const int lock = lock_configfs_root();
   // Reading the stack of a running task can cause a warning, so it serves only where wchan is always 0.
+  // With fix 0039, the mount does not need the lock, and ends without a wait.
   run("file=wchan; if [ $(cat /proc/2/wchan) = 0 ]; then file=stack; fi; "
       "mount -i -t ocfs2 -o heartbeat=local /dev/shared0 /mnt & "
-      "timeout 20 sh -c \"until grep -qE 'configfs_depend_item|rwsem_down_write' /proc/$!/$file; "
-      "do sleep 0.1; done\"");
+      "timeout 20 sh -c \"until grep -qE 'configfs_depend_item|rwsem_down_write' /proc/$!/$file || "
+      "grep -q ' /mnt ocfs2 ' /proc/mounts; do sleep 0.1; done\"");
   // Opening this file takes o2hb_live_lock.
   run("cat /sys/kernel/debug/o2hb/livenodes");
   close(lock);
