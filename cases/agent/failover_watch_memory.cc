@@ -20,9 +20,15 @@ LAB_CASE(
   // `o2member watch` needs corosync, which does not protect itself from the OOM killer.
   first.sh("echo -1000 >/proc/$(pidof corosync)/oom_score_adj");
   const size_t before = lab.events().position();
-  const Undo taken = lab.take_memory(first, kMemoryLeftFreeMib);
+  Undo taken = lab.take_memory(first, kMemoryLeftFreeMib);
   lab.wait_event("the OOM killer on node 1", before, 60s, line_of(1, "Out of memory"));
   const TimePoint killed = lab.kill(lab.node(3));
+  // The checks' commands would time out on node 1, so the logs and node 2 must show the recovery first.
+  const Duration limit = cluster.watch().unlinked_latest() + WatchedCluster::kMaxRecoveryTime;
+  lab.wait_event("node 1 to evict node 3", before, limit, line_of(1, "o2dlm has evicted node 3"));
+  wait_replayed(lab, 3, before, WatchedCluster::kMaxRecoveryTime);
+  writers.survivor->wait_for(20, WatchedCluster::kMaxRecoveryTime);
+  taken.now();
   cluster.expect_recovered(3, before, killed, writers);
   cluster.expect_fence_requester(before, 1, 3);
 }
