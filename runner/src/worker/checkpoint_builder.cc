@@ -94,7 +94,10 @@ void CheckpointBuilder::build(const CaseSpec& spec, const nlohmann::json& inputs
   const size_t position = lab_.events().position();
   create_cluster_from_bases(plan);
   run_as_part_of_case([&] {
-    set_date_before_that_of_host(live_cluster_.cluster());
+    Cluster& cluster = live_cluster_.cluster();
+    evidence_.record.set_step("boot");
+    if (bases_.empty()) cluster.boot(cluster.nodes());
+    set_date_before_that_of_host(cluster);
     live_cluster_.boot_to_ready_state(spec);
   });
   expect_power_off(live_cluster_.cluster(), evidence_.oracle);
