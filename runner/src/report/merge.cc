@@ -276,6 +276,14 @@ MergeInput read_merge_input(const fs::path& dir) {
     if (const auto head = nlohmann::json::parse(read_file_or_empty(out.dir / "run.json"), nullptr, false);
         progress.is_run_finished() && head.is_object())
       out.run.duration = Duration(head.value("duration_ns", out.run.duration.count()));
+    // A run of xfstests compares its results at its end, when they are already in the journal.
+    const auto names_xfstests = [](const std::string& arg) { return arg.starts_with("--xfstests"); };
+    if (progress.is_run_finished() && std::ranges::any_of(progress.request().args, names_xfstests)) {
+      RunResult concluded = read_run(out.dir);
+      out.run.cases = std::move(concluded.cases);
+      out.run.unmet = std::move(concluded.unmet);
+      out.run.unfinished = std::move(concluded.unfinished);
+    }
     out.request = progress.request();
     out.events = index_event_files(out.dir, &progress);
   } else {

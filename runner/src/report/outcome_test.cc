@@ -74,6 +74,19 @@ TEST_F(Outcome, KilledRunDoesNotEndInTheFuture) {
   EXPECT_LT(std::chrono::abs(run.started + run.duration - Clock::now()), 1min);
 }
 
+TEST_F(Outcome, ComparisonOfXfstestsSurvivesAMerge) {
+  begin({"run", "--xfstests", "suite", "--compare-unpatched"});
+  add(Verdict::fail, kSeed);
+  progress_.mark_run_finished();
+  RunResult concluded = Journal::read(dir_).run();
+  concluded.cases.at(0).expected = "the unpatched kernel fails in the same way";
+  write_file(dir_ / "results.json", results_json(concluded));
+  EXPECT_EQ(codes(), std::pair(0, 0));
+  concluded.unmet = {"a test is newly skipped"};
+  write_file(dir_ / "results.json", results_json(concluded));
+  EXPECT_EQ(codes(), std::pair(1, 1));
+}
+
 TEST_F(Outcome, FinishedRunPasses) {
   begin({"run", "--repeat", "2"});
   add(Verdict::pass, kSeed);

@@ -177,10 +177,11 @@ TEST(UnpatchedComparison, FailureNeedsAllItsSymptomsInOneOfThreeRuns) {
 
 TEST(UnpatchedComparison, SkipIsNewOnlyIfTheUnpatchedKernelRunsTheTest) {
   const UnpatchedComparison comparison(
-      {skipped("001", "a"), skipped("002", "a"), unpatched(skipped("001", "a")), unpatched(passed("002"))},
+      {skipped("001", "a"), skipped("002", "a"), skipped("003", "a"), unpatched(skipped("001", "a")),
+       unpatched(passed("002")), unpatched(timed_out("003"))},
       "stock@none");
   EXPECT_THAT(newly_skipped_xfstests(comparison.own_results(), comparison.outcomes()),
-              testing::ElementsAre("o2cb/generic/002"));
+              testing::ElementsAre("o2cb/generic/002", "o2cb/generic/003"));
 }
 
 }  // namespace summary_test

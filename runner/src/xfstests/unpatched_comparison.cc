@@ -54,8 +54,12 @@ XfstestsBaseline UnpatchedComparison::outcomes() const {
   for (const CaseResult& result : own_) {
     const XfstestName name = split_xfstest_name(result.name);
     const auto any = unpatched_.find(mainline_counterpart_of(name));
-    if (needs_unpatched_run(result) && any != unpatched_.end())
-      out.emplace(name, outcome_like(result).value_or(any->second));
+    if (!needs_unpatched_run(result) || any == unpatched_.end()) continue;
+    XfstestOutcome outcome = outcome_like(result).value_or(any->second);
+    // A timeout in a baseline matches any outcome, but a test that has timed out did not skip itself.
+    if (result.verdict == Verdict::skip && outcome.kind == XfstestOutcome::Kind::timeout)
+      outcome = {XfstestOutcome::Kind::fail, {}, "exceeded its time limit"};
+    out.emplace(name, std::move(outcome));
   }
   return out;
 }
