@@ -7,6 +7,7 @@
 #include <numeric>
 
 #include "base/count_text.h"
+#include "base/error.h"
 #include "base/paths.h"
 #include "commands/nightly/night_matrix.h"
 #include "report/stored_runs.h"
@@ -65,7 +66,7 @@ std::string forecast_lines(const std::vector<RowForecast>& rows, std::optional<D
   return out;
 }
 
-void print_night_forecast(const Night& night) {
+void print_night_forecast(const Night& night) try {
   const NightMatrix matrix(night.options.dir);
   std::vector<RowForecast> rows;
   bool is_for_this_host = true;
@@ -85,6 +86,9 @@ void print_night_forecast(const Night& night) {
              time_left ? " and " + approximate_duration(*time_left) : "",
              is_for_this_host ? "earlier runs on this host" : "the times of another host",
              forecast_lines(rows, time_left));
+} catch (const Error& error) {
+  // An unreadable file of one configuration must not stop the others.
+  fmt::print("== no estimate: {}\n", error.what());
 }
 
 }  // namespace o2lab
