@@ -11,6 +11,7 @@
 #include "commands/nightly/night_builds.h"
 #include "commands/nightly/night_comparison.h"
 #include "commands/nightly/night_items.h"
+#include "commands/nightly/night_matrix.h"
 #include "report/outcome.h"
 #include "reproducer/reproducer_file.h"
 #include "script/script_case.h"
@@ -23,10 +24,19 @@ bool is_option_named(const std::string& word, const std::string& name) {
   return word == name || word.starts_with(name + "=");
 }
 
+/// A search for a culprit also continues in a night that has not planned its row.
+std::vector<std::string> known_items_of(const Night& night, const Configuration& row) {
+  std::vector<std::string> out = lines_of_file(night.dir_of(row) / "items");
+  if (!out.empty()) return out;
+  const nlohmann::json cells = NightMatrix(night.options.dir).cells_of(row.name);
+  for (const auto& cell : cells.items()) out.push_back(cell.key());
+  return out;
+}
+
 /// Removes the patterns of the row, which would select more than the named cases.
 void remove_case_patterns(std::vector<std::string>& words, const std::vector<std::string>& items) {
   std::erase_if(words, [&](const std::string& word) {
-    return is_option_named(word, "--cases") ||
+    return is_option_named(word, "--cases") || word.starts_with("--gtest_filter=") ||
            std::ranges::any_of(items, [&](const std::string& item) { return item_matches(word, item); });
   });
 }
@@ -117,7 +127,7 @@ std::vector<std::string> run_arguments_for(const Night& night, const Configurati
                                            const std::map<std::string, std::string>& overrides) {
   std::vector<std::string> words = concatenated({row.options, night.options.run_arguments});
   if (!cases.empty() && !row.is_planned) {
-    remove_case_patterns(words, concatenated({cases, lines_of_file(night.dir_of(row) / "items")}));
+    remove_case_patterns(words, concatenated({cases, known_items_of(night, row)}));
     // The path of a script must stay, because it defines the case.
     if (std::ranges::any_of(words, [](const std::string& word) { return is_case_file(word); }))
       words.push_back(fmt::format("--gtest_filter={}", fmt::join(cases, ":")));
