@@ -75,6 +75,12 @@ set_tests_properties(compile-runner-tests compile-releases compile-mutation-tool
 o2lab_test(triage-of-run nodes 300 runner/tests/nodes/triage_run_test.sh)
 set_tests_properties(triage-of-run PROPERTIES COST 100000)
 o2lab_test(cases-on-debian nodes 2400 build/o2lab run --kernel debian --selection lab-test --jobs auto SIGNAL INT)
+# A few short cases keep the other documented configurations working between nightly runs. Those of one test share a checkpoint.
+set(RUN_ALL build/o2lab run --jobs auto --no-skips)
+set(SHORT_CASES Failover.DirtyJournalIsReplayedAndLocksAreGranted Fencing.OneOfThreeCutOffTheNetworkFences)
+o2lab_test(cases-on-gfs2 nodes 1500 ${RUN_ALL} --fs gfs2 ${SHORT_CASES} SIGNAL INT)
+o2lab_test(cases-on-linux-6.1 nodes 1500 ${RUN_ALL} --kernel debian-6.1 ${SHORT_CASES} SIGNAL INT)
+o2lab_test(cases-under-pacemaker nodes 1500 ${RUN_ALL} FailoverStack.HungIsFencedByTheHost FailoverStack.SplitIsDecidedByFencing SIGNAL INT)
 # On a new machine, kernel-scripts skips this test, because no kernel source has been downloaded yet.
 o2lab_test(patches-apply nodes 900 kernel-config/test.sh "applies_to_every_version|real_postings")
 o2lab_test(robustness nodes 2000 runner/tests/nodes/robust_test.sh)
