@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Guards: OCFS2 on the kernel's DLM can be remounted with the options that /proc/mounts shows
 # Stack: dlm
+# Fs: ocfs2
 # Nodes: 2
 # Clock: auto
 # Selection: nightly
