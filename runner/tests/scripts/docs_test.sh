@@ -111,6 +111,8 @@ check 'the table of tested.md follows from the stored results' lab/nightly/recor
 
 # bugs.md is generated, and lab/docs/dev is for contributors.
 words=$(find README.md lab/docs -maxdepth 1 -name '*.md' ! -name bugs.md -exec cat {} + | wc -w)
+# The generated rows of tested.md end with a count.
+words=$((words - $(grep -E '\| [0-9]+ \|$' lab/docs/tested.md | wc -w)))
 check "the manual for users has at most 29,300 words (it has $words)" test "$words" -le 29300
 
 # problems_of_list PAGE MINIMUM NAMES: the page must have each name in backquotes, optionally with arguments. MINIMUM detects a
