@@ -47,6 +47,14 @@ bool gets_kernel_timeouts(const CaseSpec& spec) {
          last_value_of(spec.settings, "Topology") == nullptr;
 }
 
+/// The waits of a bug's script fit only the timeouts of the topology that it names. The nightly rows apply
+/// kernel-defaults or smp, which has the same timeouts, to all cases.
+bool keeps_own_timeouts(const CaseSpec& spec, const std::string& run_topology) {
+  return spec.suite == kBugSuite && last_value_of(spec.settings, "Topology") != nullptr &&
+         !spec.topology.ends_with(kKernelDefaultsTopology) &&
+         (run_topology == kKernelDefaultsTopology || run_topology == "smp");
+}
+
 }  // namespace
 
 CaseOption NeedsModules(std::string names) {
@@ -89,11 +97,7 @@ const char* name_of(Selection selection) {
 std::string effective_topology_name(const CaseSpec& spec, const std::string& run_topology) {
   if (run_topology == kAutoTopology)
     return effective_topology_name(spec, gets_kernel_timeouts(spec) ? kKernelDefaultsTopology : "");
-  // The waits of a bug's script fit only the timeouts of the topology that it names.
-  const bool keeps_timeouts = spec.suite == kBugSuite &&
-                              last_value_of(spec.settings, "Topology") != nullptr &&
-                              run_topology == kKernelDefaultsTopology;
-  if (!run_topology.empty() && !keeps_timeouts) {
+  if (!run_topology.empty() && !keeps_own_timeouts(spec, run_topology)) {
     static const std::string kStack = "stack-";
     return spec.topology.starts_with(kStack) && has_topology(kStack + run_topology) ? kStack + run_topology
                                                                                     : run_topology;

@@ -51,6 +51,9 @@ TEST(TopologyOfACase, ScriptOfABugKeepsItsTimeouts) {
   EXPECT_EQ(effective_topology_name(spec, "kernel-defaults"), "kernel-defaults");
   spec.suite = kBugSuite;
   EXPECT_EQ(effective_topology_name(spec, "kernel-defaults"), "five-node");
+  EXPECT_EQ(effective_topology_name(spec, "smp"), "five-node");
+  EXPECT_EQ(effective_topology_name(spec, "sixteen-node"), "sixteen-node");
+  spec.topology = "kernel-defaults";
   EXPECT_EQ(effective_topology_name(spec, "smp"), "smp");
 }
 
