@@ -259,7 +259,9 @@ step_upgrade() {
   require_image_with_updates
   ensure_writers "${nodes[@]}"
   for node in "${nodes[@]}"; do
-    on "$node" 'grep -x 0.1 /sys/module/ocfs2/version' </dev/null || fail "node$node does not run the modules of the previous release"
+    # shellcheck disable=SC2016 # expanded on the server
+    on "$node" 'grep "^$(dpkg-deb -f /root/o2lab/previous/modules.deb Version)-full-" /sys/module/ocfs2/version' </dev/null ||
+      fail "node$node does not run the modules of the previous release"
     install_packages "$node" './o2member_*.deb ./ocfs2-membership-dkms_*.deb'
     wait_for_more_writes "$node"
   done
