@@ -7,5 +7,5 @@ set -euo pipefail
 source "$(dirname "$0")/lib.sh"
 
 for release in ${RELEASE:-bookworm trixie}; do
-  run_step "servers with $release" 3600 TERM images/cloud/servers.sh build "$release"
+  run_step "servers with $release" idle:1800 TERM images/cloud/servers.sh build "$release"
 done

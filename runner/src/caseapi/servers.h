@@ -15,7 +15,7 @@ inline constexpr int kMaxDebianServers = 3;
 inline constexpr int kServers = kMaxDebianServers;  ///< name in earlier releases
 /// The time limit of the test script. Without KVM, its many reboots can take longer than the limit of other
 /// cases, to which this one is therefore added.
-inline constexpr Duration kServersTimeout = std::chrono::hours(3);
+inline constexpr Duration kServersTimeout = std::chrono::hours(6);
 
 /// Returns a one-line reason why this host cannot run the servers of the case. The result is empty if it can,
 /// or if the case uses no servers.
