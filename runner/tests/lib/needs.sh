@@ -5,9 +5,13 @@
 set -euo pipefail
 
 is_available() {
-  local programs
-  IFS='|' read -ra programs <<<"$1"
-  if [[ $1 == root ]]; then ((EUID == 0)); else [[ -n $(command -v "${programs[@]}") ]]; fi
+  case $1 in
+    *'|'*) is_available "${1%%|*}" || is_available "${1#*|}" ;;
+    root) ((EUID == 0)) ;;
+    # The client may be installed without an engine that this user can reach.
+    docker) docker info >/dev/null 2>&1 ;;
+    *) command -v "$1" >/dev/null ;;
+  esac
 }
 
 while [[ $1 != -- ]]; do

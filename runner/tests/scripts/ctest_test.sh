@@ -40,6 +40,11 @@ check 'a misspelt name is refused' ends_with 2 'TESTS=scrpt matches no test' lab
 check 'a misspelt label is refused' ends_with 2 'LABELS=node matches no test' lab/make/ctest.sh node ''
 check 'an empty selection is no success' ends_with 1 . lab/make/ctest.sh nodes script
 
+mkdir "$tmp/bin"
+ln -s /bin/false "$tmp/bin/docker"
+check 'a docker client without an engine counts as missing' \
+  ends_with 77 'needs docker' env PATH="$tmp/bin:$PATH" runner/tests/lib/needs.sh docker -- true
+
 touch new_test.sh
 check 'lint finds a script that is not listed' ends_with 1 'nothing runs new_test.sh' runner/tests/lint/test_list.sh
 echo 'o2lab_test(new manual 60 sh new_test.sh)' >>$list
