@@ -3,6 +3,7 @@
 // kernel of the user that has lockdep (cli/mainline_cases.h).
 #include <gtest/gtest.h>
 
+#include "bugs/kernel_bugs.h"
 #include "caseapi/lab.h"
 #include "workload/operation_log.h"
 
@@ -50,6 +51,8 @@ LAB_CASE(
   const auto history = lab.history({1, 2, 3}, HistoryPlan{});
   for (const int node : {1, 2, 3}) history->wait_for(node, 15, 120s);
   history->stop();
+  // Another fix may give the class another name.
+  if (avoid_known_bug(lab, "mmap-lock-cycle")) return;
   for (Node* node : lab.nodes())
     EXPECT_TRUE(node->run("grep -q 'sk_lock-AF_INET-O2NET' /proc/lockdep").ok()) << node->name();
 }

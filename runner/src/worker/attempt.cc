@@ -10,7 +10,6 @@
 
 #include "base/installed.h"
 #include "base/signals.h"
-#include "base/user_text.h"
 #include "caseapi/lab.h"
 #include "caseapi/settings.h"
 #include "cluster/node_requirements.h"
@@ -21,12 +20,12 @@
 #include "judge/lock_state.h"
 #include "judge/setup_failure.h"
 #include "reproducer/reproducer_file.h"
-#include "reproducer/reproducer_watch.h"
 #include "stack/mkfs_command.h"
 #include "stack/o2cb_events.h"
 #include "worker/artefacts.h"
 #include "worker/lab_control.h"
 #include "worker/mutant_switch.h"
+#include "worker/report_filters.h"
 
 namespace o2lab {
 
@@ -116,21 +115,6 @@ void warn_of_ineffective_requirements(const CaseSpec& spec, Cluster& cluster, Ca
         options)});
 }
 
-/// Returns the filter for the kernel reports that are no failure in this case. The first such report becomes
-/// a warning in `record`.
-LiveCluster::ReportFilter reports_ignored_by(const CaseSpec& spec, CaseRecord& record) {
-  if (!is_reproducer(spec.file) ||
-      !mounts_damaged_images(spec.file, normalize_user_text(read_file_or_empty(spec.file))))
-    return {};
-  return [&record, has_lab_volumes = spec.ready != Ready::booted,
-          has_warned = false](const KernelReport& report) mutable {
-    if (!is_error_about_own_image(report, has_lab_volumes)) return false;
-    if (!std::exchange(has_warned, true))
-      record.warn({"ignored, because the program's images are damaged: " + report.title});
-    return true;
-  };
-}
-
 }  // namespace
 
 CaseAttempt::CaseAttempt(LabContext& lab, LiveCluster& live, CaseEvidence& evidence, CaseBundle& bundle,
@@ -188,7 +172,7 @@ CaseResult CaseAttempt::run(const RegisteredCase& test_case, const fs::path& cas
                             const Schedule* replayed, const KnownBugPolicy& known_bugs) {
   const CaseSpec& spec = test_case.spec;
   reset_evidence();
-  live_cluster_.ignore_reports(reports_ignored_by(spec, evidence_.record));
+  live_cluster_.ignore_reports(damaged_image_filter(spec, evidence_.record));
   const TimePoint requested_at = Clock::now();
   const bool ready = cluster_source_.prepare_for_case(spec);
   if (ready) reset_evidence();
@@ -215,10 +199,13 @@ CaseResult CaseAttempt::run(const RegisteredCase& test_case, const fs::path& cas
     warn_of_ineffective_requirements(spec, live_cluster_.cluster(), evidence_.record);
     Lab lab(spec, live_cluster_.cluster(), live_cluster_.o2cb(), lab_.hub(), lab_.events(), evidence_.oracle,
             evidence_.record, lab_.options().no_faults, seed, replayed, &known_bugs);
+    // The filter starts only now, so that no checkpoint is saved with lockdep switched off.
+    if (auto filter = known_lockdep_filter(lab)) live_cluster_.ignore_reports(std::move(filter));
     evidence_.record.set_step("");
     lab_.events().add(0, event_type::kCaseBodyStarted);
     try {
       test_case.body(lab);
+      skip_reason = lockdep_reproducer_skip_reason(lab);
     } catch (const CaseNotApplicable& skipped) {
       skip_reason = skipped.what();
       audited.umount = false;

@@ -83,7 +83,7 @@ void LiveCluster::create_cluster(const ClusterPlan& plan) {
     nodes_for_domain_events_.push_back(node);
     node->on_report([this](int number, const KernelReport& report) {
       if (const std::lock_guard filter_lock(report_filter_mutex_);
-          is_ignored_report_ && is_ignored_report_(report))
+          is_ignored_report_ && is_ignored_report_(number, report))
         return;
       evidence_.record.report(number, report);
       lab_.hub().notify();

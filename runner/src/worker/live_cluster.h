@@ -32,7 +32,7 @@ class LiveCluster {
   /// Discards the cached o2cb state. Call it after the nodes' modules have been replaced.
   void reset_o2cb_cache();
 
-  using ReportFilter = std::function<bool(const KernelReport&)>;
+  using ReportFilter = std::function<bool(int node, const KernelReport&)>;
   /// From now on, kernel reports for which `is_ignored` returns true are not added to the evidence. An empty
   /// function ignores no report.
   void ignore_reports(ReportFilter is_ignored);

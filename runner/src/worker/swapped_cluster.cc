@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "bugs/lockdep_reports.h"
 #include "cluster/suite_disk.h"
 #include "cluster/volume_disks.h"
 #include "judge/audit.h"
@@ -94,7 +95,7 @@ bool ModuleSwapCluster::reset_nodes(const CaseSpec& spec) {
   CaseResult so_far;
   evidence_.record.copy_to(so_far);
   const bool unsafe_to_reuse =
-      evidence_.record.was_interrupted() ||
+      evidence_.record.was_interrupted() || so_far.facts.contains(kLockdepOffMetric) ||
       (so_far.failure != FailureClass::none && so_far.failure != FailureClass::expectation);
   if (!live_cluster_.is_up() || unsafe_to_reuse || !so_far.kernel_reports.empty() || !spec.umount)
     return false;
@@ -130,7 +131,7 @@ bool ModuleSwapCluster::reset_nodes(const CaseSpec& spec) {
     });
     CaseResult now;
     evidence_.record.copy_to(now);
-    return now.kernel_reports.empty();
+    return now.kernel_reports.empty() && !now.facts.contains(kLockdepOffMetric);
   } catch (const Error& error) {
     lab_.events().add(0, event_type::kClusterTeardownFailed, {{"why", error.what()}});
     return false;
