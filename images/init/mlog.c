@@ -5,6 +5,7 @@
 #include <string.h>
 
 #define PROBE_EVENT_NAME "o2cb_mlog: ("
+#define IDLE_MESSAGE "has been idle for"
 #define RECORDED_ARGUMENTS 7
 
 /* The probed function is
@@ -14,6 +15,7 @@
 const char mlog_probe[] =
     "p:o2cb/o2cb_mlog ocfs2_nodemanager:__mlog_printk mask=+0($arg1):x64 func=+0($arg2):string task=$comm v0=$arg5:s32 v1=$arg6:s32 v2=$arg7:s32 v3=$arg8:s32 v4=$arg9:s32 v5=$arg10:s32 v6=$arg11:s32 text=+0($arg4):string";
 const char mlog_filter[] = "mask & 0x6008";
+const char idle_message_filter[] = "msg ~ \"*" IDLE_MESSAGE "*\"";
 
 /* One hit of the kprobe, parsed from a line of trace_pipe. */
 struct kprobe_record {
@@ -37,6 +39,26 @@ static bool parse_kprobe_record(const char* line, struct kprobe_record* record) 
   return sscanf(function, " func=\"%47[^\"]\" task=\"%31[^\"]\" v0=%d v1=%d v2=%d v3=%d v4=%d v5=%d v6=%d",
                 record->function, record->thread, &v[0], &v[1], &v[2], &v[3], &v[4], &v[5],
                 &v[6]) == RECORDED_ARGUMENTS + 2;
+}
+
+static bool was_traced_in_softirq(const char* line) {
+  char flags[16];
+  return sscanf(line, "%*[^[][%*d] %15s", flags) == 1 && strchr(flags, 's') != NULL;
+}
+
+/* The idle timer calls o2quo_conn_err() after it has printed its message, so the message stands for that
+ * call. Linux 5.10 traces a message when it reaches the console. If that happens outside the timer, the
+ * connection may have recovered already. */
+static bool parse_idle_message(const char* line, struct kprobe_record* record) {
+  const char* name = strstr(line, ": console: ");
+  const char* text = name == NULL ? NULL : strstr(name, "o2net: Connection to node ");
+  const char* number = text == NULL ? NULL : strstr(text, " (num ");
+  if (number == NULL || strstr(number, IDLE_MESSAGE) == NULL) {
+    return false;
+  }
+  *record = (struct kprobe_record){
+      .prefix_length = (int)(name + strlen(": ") - line), .function = "o2quo_conn_err", .text = "node %u"};
+  return sscanf(number, " (num %d)", &record->value[0]) == 1 && was_traced_in_softirq(line);
 }
 
 static bool mlog_format_starts_with(const struct kprobe_record* record, const char* text) {
@@ -180,13 +202,15 @@ static int translate_quorum_decision(struct mlog_state* state, const struct kpro
 }
 
 bool is_mlog_record(const char* line) {
-  return strstr(line, PROBE_EVENT_NAME) != NULL;
+  struct kprobe_record record;
+  return strstr(line, PROBE_EVENT_NAME) != NULL || parse_idle_message(line, &record);
 }
 
 size_t translate_mlog_record(struct mlog_state* state, const char* line, find_region_fn lookup_region,
                              char* out, size_t size) {
   struct kprobe_record record;
-  if (!parse_kprobe_record(line, &record) || (size_t)record.prefix_length >= size) {
+  if ((!parse_kprobe_record(line, &record) && !parse_idle_message(line, &record)) ||
+      (size_t)record.prefix_length >= size) {
     return 0;
   }
   char* event = out + record.prefix_length;

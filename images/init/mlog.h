@@ -13,6 +13,9 @@ extern const char mlog_probe[];
 /* The event filter. It selects ML_HEARTBEAT, ML_CONN and ML_QUORUM of fs/ocfs2/cluster/masklog.h. Without
  * the filter, every lock operation would produce records. */
 extern const char mlog_filter[];
+/* The filter of the tracepoint printk:console. It selects the message of o2net's idle timer. The timer can
+ * interrupt the handler of a kprobe, and the kernel then skips the kprobe for the timer's own mlog(). */
+extern const char idle_message_filter[];
 
 #define MLOG_MAX_NODES 255 /* O2NM_MAX_NODES */
 
@@ -37,11 +40,11 @@ struct heartbeat_region {
  * region name. `refresh` bypasses any cache, because a new thread may have the name of an earlier one. */
 typedef const struct heartbeat_region* (*find_region_fn)(const char* thread, bool refresh);
 
-/* Returns true if this line of trace_pipe is a record of the probe. Each record is followed by a second
- * line that holds only the closing quotation mark. */
+/* Returns true if this line of trace_pipe is a record of the probe or the idle timer's message. A record
+ * of the probe is followed by a second line that holds only the closing quotation mark. */
 bool is_mlog_record(const char* line);
 
-/* Translates `line`, a record of the mlog kprobe, into the line that the o2cb tracepoint would have
+/* Translates `line`, for which is_mlog_record() is true, into the line that the o2cb tracepoint would have
  * printed. Writes the result to `out` and returns its length. Returns 0 if no tracepoint corresponds to
  * the record. */
 size_t translate_mlog_record(struct mlog_state* state, const char* line, find_region_fn find, char* out,

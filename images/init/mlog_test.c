@@ -114,6 +114,23 @@ static void set_heartbeating(int node, bool reachable) {
   }
 #define NOT_FENCING_FORMAT "not fencing this node, heartbeating: %d, connected: %d, lowest: %d (%sreachable)"
 
+static void reports_idle_connection_that_the_kprobe_missed(void) {
+  static const char message[] =
+      "  <idle>-0  [000] d.s2. 38.3: console: o2net: Connection to node db (num 2) at 10.77.0.2:7777 has been idle for 8.235 secs.";
+  char out[512] = "";
+  state = (struct mlog_state){0};
+  CHECK(is_mlog_record(message));
+  CHECK(!is_mlog_record(
+      "  sh-9  [000] d..2. 39.3: console: o2net: Connection to node db (num 2) has been idle for 8.2 secs."));
+  CHECK(translate_mlog_record(&state, message, find_fake_region, out, sizeof(out)) == 0);
+  state.connected[2] = true;
+  translate_mlog_record(&state, message, find_fake_region, out, sizeof(out));
+  CHECK(strcmp(out, "  <idle>-0  [000] d.s2. 38.3: o2net_connection: node=2 event=idle errno=0\n") == 0);
+  CHECK(translates_to(WORKER, "o2quo_conn_err", NODE_TOTAL_FORMAT, (struct values){{2, 1}}, NULL));
+  CHECK(translates_to(WORKER, "o2quo_conn_up", NODE_TOTAL_FORMAT, (struct values){{2, 2}},
+                      "o2net_connection: node=2 event=recovered errno=0"));
+}
+
 static void reports_reason_of_quorum_decision(void) {
   state = (struct mlog_state){.local_node = 3};
   CHECK(translates_to(
@@ -176,6 +193,7 @@ int main(void) {
   translates_each_heartbeat();
   translates_global_node_events();
   distinguishes_idle_from_closed_connections();
+  reports_idle_connection_that_the_kprobe_missed();
   reports_reason_of_quorum_decision();
   ignores_other_lines_and_invalid_nodes();
   return RESULT();
