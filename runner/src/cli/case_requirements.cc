@@ -5,6 +5,7 @@
 
 #include "base/error.h"
 #include "caseapi/case_stacks.h"
+#include "caseapi/shipped_cases.h"
 #include "cli/inputs.h"
 #include "cli/selection.h"
 #include "cluster/suite_disk.h"
@@ -37,16 +38,21 @@ auto naming_case_in_errors(const CaseSpec& spec, const Build& build) {
   }
 }
 
-std::string missing_module_reason(const RunOptions& run, const KernelBuild& kernel,
-                                  const std::set<std::string>& modules) try {
-  // The flavour stock has all modules of Debian, so a module that it lacks is bad input.
-  if (kernel.info.value("flavour", "stock") == "stock" && !kernel.info.contains("binary")) return "";
-  const StopFd never;
-  LayerBuilder(run.repository, never, nullptr).with_modules(kernel, modules);
-  return "";
-} catch (const Error& error) {
-  if (error.kind() != ErrorKind::kernel) throw;
-  return error.what();
+std::string missing_module_reason(const RunOptions& run, const CaseSpec& spec, const KernelBuild& kernel,
+                                  const std::set<std::string>& modules) {
+  // The flavour stock has all modules of Debian, so a module that it lacks is probably misspelt. The names in
+  // a shipped case are right, but another version of Debian's kernel may lack these modules.
+  const bool are_names_right = is_shipped_case(spec) && source_of(kernel) != kDefaultDebianVersion;
+  if (kernel.info.value("flavour", "stock") == "stock" && !kernel.info.contains("binary") && !are_names_right)
+    return "";
+  try {
+    const StopFd never;
+    LayerBuilder(run.repository, never, nullptr).with_modules(kernel, modules);
+    return "";
+  } catch (const Error& error) {
+    if (error.kind() != ErrorKind::kernel && (error.kind() != ErrorKind::input || !are_names_right)) throw;
+    return error.what();
+  }
 }
 
 bool any_kernel_needs_ext4(const RunOptions& run, const CaseSpec& spec) {
@@ -130,7 +136,7 @@ void assign_kernels_with_modules(const RunOptions& run, const CaseChoice& choice
         !kernel_is_built(run.repository, given))
       continue;
     const std::string reason =
-        missing_module_reason(run, load_kernel(run.repository, given), required.modules);
+        missing_module_reason(run, one->spec, load_kernel(run.repository, given), required.modules);
     if (reason.empty() || reason != case_skip_reason(run, one->spec)) continue;
     const std::string kernel = naming_case_in_errors(one->spec, [&] {
       return build_custom_kernel(run.repository, given, required.config, required.modules, stop, stderr);
@@ -147,7 +153,7 @@ std::string unmet_requirement_reason(const RunOptions& run, const CaseSpec& spec
   const KernelBuild build = load_kernel(run.repository, kernel);
   std::string reason = unmet_option_reason(build, required.config);
   if (reason.empty()) reason = too_many_cpus_reason(build, required.cpus);
-  return reason.empty() ? missing_module_reason(run, build, required.modules) : reason;
+  return reason.empty() ? missing_module_reason(run, spec, build, required.modules) : reason;
 }
 
 std::map<fs::path, fs::path> build_layers_for_case(const RunOptions& run, const CaseSpec& spec,

@@ -7,9 +7,9 @@
 #include "base/host_limits.h"
 #include "base/paths.h"
 #include "caseapi/servers.h"
+#include "caseapi/shipped_cases.h"
 #include "caseapi/topology_file.h"
 #include "kernel/kernel_abilities.h"
-#include "run/case_times.h"
 #include "run/shared_admission.h"
 #include "worker/host_info.h"
 #include "worker/kvm_choice.h"
@@ -41,9 +41,8 @@ constexpr uint64_t kQemuOverheadBytes = 128 << 20;
 /// untouched (lab/docs/dev/nightly-scheduler.md), whereas a suite, a long case or a user's case may fill the
 /// page cache.
 bool has_short_workload(const CaseSpec& spec) {
-  static const CaseTimesByName recorded = read_case_times(repository_root());
   return spec.selection != Selection::nightly && !spec.takes_long && spec.requirements.memory == 0 &&
-         recorded.contains(spec.suite + "." + spec.name.substr(0, spec.name.find('/')));
+         is_shipped_case(spec);
 }
 
 }  // namespace
