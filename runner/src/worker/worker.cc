@@ -158,7 +158,6 @@ CaseResult Worker::run_attempt(const RegisteredCase& test_case, const Trial& tri
                                const Schedule* replayed) {
   ClusterSource& source = cluster_source_for(test_case);
   if (!live_cluster_.is_up()) lab_.set_accel_and_clock(lab_.accel_for(test_case.spec), next_clock_speed_);
-  bundle_.begin(case_dir, source.log_dir(case_dir), !trial.known_red);
   KnownBugPolicy known_bugs = lab_.options().known_bugs;
   known_bugs.restored_step = trial.restored_step;
   if (modules_to_swap_in_)
@@ -199,6 +198,8 @@ CaseResult Worker::run(const RegisteredCase& requested, const Trial& trial) {
       test_case.spec.real_time ? ClockSpeed() : lab_.default_clock_pace(lab_.accel_for(test_case.spec));
   for (int number = 1;; ++number) {
     case_dir = new_case_dir(trial.as.empty() ? test_case.full_name() : test_case.spec.suite + "." + trial.as);
+    // The attempts that shrink a schedule begin no bundle, because that would discard the state of this one.
+    bundle_.begin(case_dir, cluster_source_for(test_case).log_dir(case_dir), !trial.known_red);
     result = run_attempt(test_case, trial, case_dir, options.schedule ? &*options.schedule : nullptr);
     result.attempts = number;
     result.retry_reasons = retry_reasons;

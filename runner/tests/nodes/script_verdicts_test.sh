@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Tests the clock, the verdicts and the evidence of script cases on nodes. Takes about two minutes.
+# Tests the clock, the verdicts and the evidence of script cases on nodes. Takes about five minutes.
 # Usage: O2LAB=build/o2lab [KERNEL=debian] runner/tests/nodes/script_verdicts_test.sh
 set -euo pipefail
 
@@ -15,7 +15,7 @@ run=$tmp/results/latest
 
 run_scripts() {
   code=0
-  lab run --kernel "${KERNEL:-debian}" --accel tcg --results "$tmp/results" --bundles 0 "$@" >"$tmp/out" 2>&1 || code=$?
+  lab run --kernel "${KERNEL:-debian}" --accel tcg --results "$tmp/results" --bundles "${bundles:-0}" "$@" >"$tmp/out" 2>&1 || code=$?
   sed 's/^/# /' "$tmp/out"
 }
 # result_has NAME CONDITION: the condition of jq holds for the verdict.json of the script.
@@ -28,6 +28,7 @@ check 'a script in real time keeps its topology' result_has RealTime '.verdict =
 check 'a missing program that is handled gets a warning' result_has RealTime '.warnings[0].text | contains("rsync: not found")'
 check "the commands count the lab's time" result_has LabClock '.verdict == "pass"'
 check 'the clock skips the waits' result_has LabClock '.ended_ns - .started_ns > 2 * .host_time_ns'
+check 'a busy kprobe hides no event' result_has BusyKprobe '.verdict == "pass"'
 check 'a death that does not come fails the case' result_has NoDeath '[.messages[].kind // empty] == ["missing_death"]'
 check 'a missing program is an error' result_has MissingProgram '.verdict == "error" and [.messages[].kind // empty] == ["setup"]'
 check 'a condition cannot hide it' result_has MissingInCondition '.verdict == "error"'
@@ -38,6 +39,11 @@ check 'that command is a bar of the timeline' grep -q '<rect class="command"[^>]
 run_scripts "$scripts/late-failure.sh" --nodes 1 --format=--fs-features=nosuch
 check 'options that mkfs refuses are bad input' test "$code" = 2
 check 'the options have changed the set-up' result_has LateFailure '.nodes == 1 and .attempts == 1 and (.messages[0].text | contains("nosuch"))'
+
+shrunk=Nemesis.EachLocalRegionHasItsOwnMembers
+bundles=1 run_scripts "$shrunk" --no-faults --shrink 1
+check 'the schedule is shrunk' test -d "$(case_dir "$run" "$shrunk").smaller1"
+check 'the bundle belongs to the first failure' grep -q vmcore <(tar --zstd -tf "$(case_dir "$run" "$shrunk")/bundle.tar.zst")
 check_no_leftovers 'scripts'
 
 summary
