@@ -125,11 +125,15 @@ std::vector<Bug> possible_bugs_of(Lab& lab) {
   return out;
 }
 
+std::string default_step_name(const std::string& bug_id) {
+  return "the step for " + bug_id;
+}
+
 bool avoid_known_bug(Lab& lab, const std::string& id, const std::string& step) {
   if (std::ranges::count(possible_bugs_of(lab), id, &Bug::id) == 0) return false;
   if (const KnownBugPolicy* policy = lab.known_bug_policy();
       policy != nullptr && policy->lists_omitted_steps) {
-    const std::string name = step.empty() ? "the step for " + id : step;
+    const std::string name = step.empty() ? default_step_name(id) : step;
     lab.record().add_metric(std::string(kOmittedStepPrefix) + name, 1);
     if (name == policy->restored_step) return false;
   }

@@ -31,6 +31,7 @@ std::vector<Bug> possible_bugs_of(Lab& lab);
 /// its result records that. `step` names the step for --known-bugs verify, unless the ID alone identifies it
 /// within the case.
 bool avoid_known_bug(Lab& lab, const std::string& id, const std::string& step = "");
+std::string default_step_name(const std::string& bug_id);
 
 /// True if the kernel comes from the user's tree, tarball or package, or has patches of the user.
 bool is_user_supplied_kernel(const KernelBuild& kernel);

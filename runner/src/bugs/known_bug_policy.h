@@ -15,6 +15,10 @@ struct KnownBugPolicy {
   /// Cases omit the steps for the bugs of this kernel, instead of those of their nodes. Both sides of a
   /// comparison must run the same steps.
   std::optional<KernelBuild> kernel_for_steps = {};
+  bool has_swapped_modules = false;  ///< the nodes run the modules of `kernel_for_steps`
+  /// False for a bisection. Lockdep reports only once, so a pass after a known report may hide the sought
+  /// one.
+  bool tolerates_lockdep_reports = true;
   /// --known-bugs verify: a case reports each omitted or restored step as a metric with kOmittedStepPrefix.
   bool lists_omitted_steps = false;
   std::string restored_step = {};  ///< the step that runs although the kernel may have its bug

@@ -1,26 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "bugs/lockdep_reports.h"
 
-#include <set>
-
 #include "base/strings.h"
-#include "triage/phrase_set.h"
+#include "triage/signature_matcher.h"
 
 namespace o2lab {
-
-namespace {
-
-bool report_has_all_phrases(const std::string& text, const std::vector<std::string>& patterns) {
-  PhraseSet phrases;
-  for (const std::string& pattern : patterns) phrases.add(pattern);
-  std::set<size_t> found;
-  for (const std::string& line : split_lines(text))
-    if (!contains(line, " ? "))  // a stale frame
-      for (const size_t index : phrases.find_in(line)) found.insert(index);
-  return found.size() == patterns.size();
-}
-
-}  // namespace
 
 bool needs_lockdep(const Bug& bug) {
   return bug.condition.config == "PROVE_LOCKING";
@@ -32,9 +16,13 @@ std::vector<Bug> lockdep_bugs_tolerated_in(const std::string& case_name, std::ve
 }
 
 const Bug* bug_of_report(const std::vector<Bug>& bugs, const std::string& report_text) {
-  for (const Bug& bug : bugs)
-    for (const LogSignature& signature : bug.log_signatures)
-      if (!signature.report.empty() && report_has_all_phrases(report_text, signature.report)) return &bug;
+  for (const Bug& bug : bugs) {
+    const SignatureIndex index(bug.log_signatures);
+    SignatureMatcher matcher(index);
+    for (const std::string& line : split_lines(report_text))
+      if (!contains(line, " ? ")) matcher.feed(SignatureIndex::kReport, line, {});  // omits stale frames
+    if (!matcher.take_matches().empty()) return &bug;
+  }
   return nullptr;
 }
 

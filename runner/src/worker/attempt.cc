@@ -200,12 +200,12 @@ CaseResult CaseAttempt::run(const RegisteredCase& test_case, const fs::path& cas
     Lab lab(spec, live_cluster_.cluster(), live_cluster_.o2cb(), lab_.hub(), lab_.events(), evidence_.oracle,
             evidence_.record, lab_.options().no_faults, seed, replayed, &known_bugs);
     // The filter starts only now, so that no checkpoint is saved with lockdep switched off.
-    if (auto filter = known_lockdep_filter(lab)) live_cluster_.ignore_reports(std::move(filter));
+    if (auto filter = known_lockdep_filter(test_case, lab)) live_cluster_.ignore_reports(std::move(filter));
     evidence_.record.set_step("");
     lab_.events().add(0, event_type::kCaseBodyStarted);
     try {
       test_case.body(lab);
-      skip_reason = lockdep_reproducer_skip_reason(lab);
+      skip_reason = lockdep_reproducer_skip_reason(test_case, lab);
     } catch (const CaseNotApplicable& skipped) {
       skip_reason = skipped.what();
       audited.umount = false;

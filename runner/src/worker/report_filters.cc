@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "worker/report_filters.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/paths.h"
-#include "base/strings.h"
 #include "base/user_text.h"
 #include "bugs/kernel_bugs.h"
 #include "bugs/lockdep_reports.h"
+#include "caseapi/shipped_cases.h"
 #include "judge/bug_effects.h"
+#include "kernel/kernel_abilities.h"
 #include "reproducer/reproducer_file.h"
 #include "reproducer/reproducer_watch.h"
 
@@ -16,14 +18,17 @@ namespace o2lab {
 
 namespace {
 
-std::string full_name_of(const CaseSpec& spec) {
-  return spec.suite + "." + spec.name;
+bool has_lockdep(const Node* node) {
+  return abilities_of(node->kernel()).has_lockdep;
 }
 
-/// Users keep their cases in cases/ too, but only the shipped ones have a recorded time.
-bool is_shipped_case(const std::string& name) {
-  return contains(read_file_or_empty(repository_root() / "cases/times.tsv"),
-                  "\n" + name.substr(0, name.find('/')) + "\t");
+/// The node is asked too, because its report may not have arrived yet.
+bool is_lockdep_off(Lab& lab) {
+  CaseResult so_far;
+  lab.record().copy_to(so_far);
+  return so_far.facts.contains(kLockdepOffMetric) || std::ranges::any_of(lab.survivors(), [](Node* node) {
+           return node->run("grep -qs 'debug_locks: *0' /proc/lockdep_stats").ok();
+         });
 }
 
 }  // namespace
@@ -41,34 +46,38 @@ LiveCluster::ReportFilter damaged_image_filter(const CaseSpec& spec, CaseRecord&
   };
 }
 
-LiveCluster::ReportFilter known_lockdep_filter(Lab& lab) {
-  const std::string name = full_name_of(lab.spec());
+LiveCluster::ReportFilter known_lockdep_filter(const RegisteredCase& test_case, Lab& lab) {
   const KnownBugPolicy& policy = *lab.known_bug_policy();
-  // --known-bugs verify expects the restored step to fail.
-  if (!is_shipped_case(name) || !policy.restored_step.empty()) return {};
+  if (!policy.tolerates_lockdep_reports || !is_shipped_case(test_case.spec)) return {};
   std::map<int, std::vector<Bug>> bugs_by_node;
-  for (const Node* node : lab.nodes())
-    if (auto bugs = lockdep_bugs_tolerated_in(
-            name, bugs_of_kernel(node->kernel(), repository_root(), policy).possible);
-        !bugs.empty())
-      bugs_by_node[node->number()] = std::move(bugs);
+  for (const Node* node : lab.nodes()) {
+    if (!has_lockdep(node)) continue;
+    const KernelBuild& kernel = policy.has_swapped_modules ? policy.kernel_for_steps.value() : node->kernel();
+    std::vector<Bug> bugs = lockdep_bugs_tolerated_in(
+        test_case.full_name(), bugs_of_kernel(kernel, repository_root(), policy).possible);
+    // --known-bugs verify expects the restored step to fail by its own bug.
+    std::erase_if(bugs, [&](const Bug& bug) { return policy.restored_step == default_step_name(bug.id); });
+    if (!bugs.empty()) bugs_by_node[node->number()] = std::move(bugs);
+  }
   if (bugs_by_node.empty()) return {};
-  return [&record = lab.record(), bugs = std::move(bugs_by_node)](int node, const KernelReport& report) {
+  return [&record = lab.record(), bugs = std::move(bugs_by_node),
+          is_about_image = damaged_image_filter(test_case.spec, lab.record())](int node,
+                                                                               const KernelReport& report) {
     const Bug* bug = bugs.contains(node) ? bug_of_report(bugs.at(node), report.text) : nullptr;
-    if (bug == nullptr) return false;
+    if (bug == nullptr) return is_about_image && is_about_image(node, report);
     record.note_known_bug(bug->id, bug_effect::kTolerated);
     if (report.kind == ReportKind::lockdep) record.add_metric(kLockdepOffMetric, 1);
     return true;
   };
 }
 
-std::string lockdep_reproducer_skip_reason(Lab& lab) {
-  CaseResult so_far;
-  lab.record().copy_to(so_far);
-  if (!so_far.facts.contains(kLockdepOffMetric) || lab.record().failed()) return "";
-  for (const Bug& bug : possible_bugs_of(lab))
-    if (needs_lockdep(bug) && bug.affects_case(full_name_of(lab.spec())))
-      return "another known bug has switched off lockdep, so this case cannot show " + bug.id;
+std::string lockdep_reproducer_skip_reason(const RegisteredCase& test_case, Lab& lab) {
+  if (lab.record().failed() || std::ranges::none_of(lab.nodes(), has_lockdep)) return "";
+  // The bugs that the kernel should not have count too, because the case guards against their return.
+  static const std::vector<Bug> all_bugs = load_valid_bugs(repository_root());
+  for (const Bug& bug : all_bugs)
+    if (needs_lockdep(bug) && bug.affects_case(test_case.full_name()) && is_lockdep_off(lab))
+      return "another bug has switched off lockdep, so this case cannot show " + bug.id;
   return "";
 }
 

@@ -11,10 +11,11 @@ namespace o2lab {
 LiveCluster::ReportFilter damaged_image_filter(const CaseSpec& spec, CaseRecord& record);
 
 /// For the lab's own cases (bugs/lockdep_reports.h). The bug of an ignored report is recorded as tolerated.
-LiveCluster::ReportFilter known_lockdep_filter(Lab& lab);
+/// The filter includes damaged_image_filter().
+LiveCluster::ReportFilter known_lockdep_filter(const RegisteredCase& test_case, Lab& lab);
 
 /// Call this after the body. Returns why the pass of a lockdep reproducer would prove nothing, or an empty
 /// string.
-std::string lockdep_reproducer_skip_reason(Lab& lab);
+std::string lockdep_reproducer_skip_reason(const RegisteredCase& test_case, Lab& lab);
 
 }  // namespace o2lab

@@ -160,6 +160,7 @@ CaseResult Worker::run_attempt(const RegisteredCase& test_case, const Trial& tri
   if (!live_cluster_.is_up()) lab_.set_accel_and_clock(lab_.accel_for(test_case.spec), next_clock_speed_);
   KnownBugPolicy known_bugs = lab_.options().known_bugs;
   known_bugs.restored_step = trial.restored_step;
+  known_bugs.has_swapped_modules = modules_to_swap_in_.has_value();
   if (modules_to_swap_in_)
     known_bugs.kernel_for_steps =
         read_kernel(modules_to_swap_in_->dir, modules_to_swap_in_->flavour, "build it again");

@@ -71,6 +71,7 @@ static void add_bisect_options(Args& args, BisectOptions& options) {
       .in_range(0.001, 1.0)
       .shows_default();
   add_known_bugs_option(args, options.run.known_bugs);
+  options.run.known_bugs.tolerates_lockdep_reports = false;
   args.set_help_footer(
       R"(The search is Bayesian, so it also finds intermittent failures. A failure means that the culprit is at or
 before the tested step (without --background, one failure proves it). A pass makes a later culprit more
