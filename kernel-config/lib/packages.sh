@@ -38,6 +38,16 @@ list_image_packages() {
   done
 }
 
+# Prints NAME=VERSION of the package with the build tools for source_version. In Linux 6.1, its name is the same for all updates.
+# The mirror then keeps only the newest, which the headers of earlier updates accept.
+kbuild_package() {
+  list_kernel_packages | sort -V -k2,2 | awk -v version="$source_version" -v shared="linux-kbuild-$source_base" '
+    $1 ~ /^linux-kbuild-/ && $1 !~ /-dbgsym$/ && $2 == version { exact = $1 "=" $2 }
+    $1 == shared { newest = $1 "=" $2 }
+    END { print exact ? exact : newest }' | grep . ||
+    die 3 "Debian's archive has no build tools for Linux $source_version: use KERNEL_SRC=$source_base@latest"
+}
+
 # Prints the suites of the mirror that may have kernels of source_base.
 list_candidate_suites() {
   debian_suites "$source_base" | cut -d' ' -f1 | tr , '\n' | grep . ||

@@ -149,3 +149,18 @@ test_archive_with_a_password_serves_the_image() {
   expect_same 'the packages' "$(xargs <"$repo/root/packages.tsv")" 'mock 1'
   stop_mirror
 }
+
+# kbuild_package_among 'NAME VERSION'...: prints the build tools for 6.1.9-1 on a mirror with these packages.
+kbuild_package_among() {
+  LISTED=$(printf '%s\n' "$@") source_base=6.1 source_version=6.1.9-1 bash -c '
+    . "$0"
+    list_kernel_packages() { echo "$LISTED"; }
+    die() { echo "exit $1"; }
+    kbuild_package' "$here/lib/packages.sh"
+}
+
+test_archive_build_tools_may_be_those_of_a_later_update() {
+  expect_same 'the own tools' "$(kbuild_package_among linux-kbuild-6.1{,-dbgsym}' 6.1.'{9,10}-1)" linux-kbuild-6.1=6.1.9-1
+  expect_same 'the newest tools' "$(kbuild_package_among 'linux-kbuild-6.1 6.1.'{10,8}-1)" linux-kbuild-6.1=6.1.10-1
+  expect_same 'the result for tools of another name' "$(kbuild_package_among 'linux-kbuild-6.1.10 6.1.10-1')" 'exit 3'
+}
