@@ -13,13 +13,14 @@ lasts() {
   echo "${*:3}: $took s"
   ((took >= $1 && took <= $2))
 }
-compute() { timeout 1 sha1sum /dev/zero || true; }
+compute() { timeout 8 sha1sum /dev/zero || true; }
 
 expect 31 node1 cat /sys/kernel/config/cluster/lab/heartbeat/dead_threshold
 lasts 60 70 sleep 1m
 lasts 20 30 refuse wait_until 20 false
 node1 sleep 60 &
-lasts 1 10 compute
+# The clock is slower than real time while the nodes wait for a host CPU.
+lasts 1 17 compute
 wait
 fault disk-hang node1 --data --for 20s
 lasts 10 30 node1 'echo kept >/mnt/f && sync'
