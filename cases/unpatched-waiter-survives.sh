@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Guards: a node with fix 0107 does not crash an unpatched node if both wait for the master search of a node that dies
 # Nodes: 4
+# Stack: o2cb
 # Kernel: patched
 # Kernels: node1=debian
 # Topology: kernel-defaults
