@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Updates cases/times.tsv from finished runs. A case gets the median of its results; other cases keep their lines. Only results under
 # TCG, with --clock auto and a single attempt, count. A result on another kernel than stock, or on another topology than
-# kernel-defaults, counts only for a case that has no line yet.
+# kernel-defaults, counts only for a case that has no line yet. For a case that needs its own patches, give a run of `o2lab repro`.
 # Usage: lab/record-times.sh RUN_DIRECTORY…      for example after `make lab-test ARGS='--selection standard --accel tcg'` on an idle host
 #        lab/record-times.sh --add RUN_DIRECTORY…      on any other host: only add missing cases. Their CPU times are scaled to the
 #                                                      table's host by the median ratio of the other cases in these runs
@@ -32,6 +32,7 @@ rows_of() { # ONLY_DEFAULT RUN_DIRECTORY…
   [.[] | select(.accel != "kvm" and .host.clock == "auto")
     | select(($only_default | not) or (.topology == "kernel-defaults" and .kernel.flavour == "stock")) | .cases[]
     | select((.verdict == "pass" or .expected_failure) and .attempts == 1 and .facts.node_cpu_seconds and (.facts.used_kvm | not))
+    | if .suite == "Bug" then .name |= sub("/(good|bad)$"; "") else . end
     | select(.suite | IN("Suite", "Xfstests", "Reproducer", "Sweep") | not)
     | select(.suite != "Script" or (.name | ascii_downcase | IN($scripts | splits("\n"))))
     | select("\(.suite).\(.name)" | test("^Fuzz[.](Search|Replay)|/(?!dlm_gfs2$)") | not)]

@@ -30,7 +30,8 @@ function(o2lab_test name label limit)
   endif()
 endfunction()
 
-o2lab_test(lint lint 2400 make lint)
+# `make test` has built the runner, and another test runs ninja in its build directory.
+o2lab_test(lint lint 2400 make -o runner lint)
 
 o2lab_test(compile-runner-tests unit idle:2400 ninja -C build/runner --quiet o2lab_test)
 o2lab_test(runner-unit unit 1200 build/runner/o2lab_test --gtest_brief=1 AFTER compile-runner-tests SIGNAL ABRT)

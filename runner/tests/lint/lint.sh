@@ -38,6 +38,7 @@ check_event_types
 runner/tests/lint/include_order.sh
 runner/tests/lint/public_headers.sh
 runner/tests/lint/test_list.sh
+runner/tests/lint/case_times.sh
 list_files '/^#!.*sh/' | xargs -r -P "$(nproc)" -n 40 shellcheck -x
 # Sourced files are checked by name, because --check-sourced misses those whose path is computed. They share variables with their
 # callers, so unused and unassigned variables are not reported.

@@ -82,6 +82,9 @@ check 'record-times.sh --add scales new cases to the host of the table' \
   test "$(grep -v '^#' "$tmp/cases/times.tsv" | xargs)" = 'S.A 3 2 0.5 Script.IsShipped 3 1 0.5'
 printf 'S.Old\t2\t3\t4\n' >"$tmp/cases/times.tsv"
 check 'record-times.sh --add needs a recorded case' fails_with 'no recorded case' "$tmp/lab/record-times.sh" --add "$tmp/run"
+sed -i 's|"S"|"Bug"|; s|"A"|"A/good"|' "$tmp/run/results.json"
+"$tmp/lab/record-times.sh" "$tmp/run" >/dev/null
+check 'record-times.sh accepts a run of o2lab repro' grep -q $'^Bug.A\t' "$tmp/cases/times.tsv"
 
 mkdir "$tmp/lab/nightly" "$tmp/lab/docs"
 cp "$repository/lab/nightly/record.sh" "$tmp/lab/nightly/"
