@@ -46,7 +46,8 @@ void FuzzHazards::open(const FuzzOperation& one, int name) {
   if (descriptors_.contains({one.node, name})) return;
   if (!names_.at(name)) names_.at(name) = std::make_shared<File>();
   descriptors_[{one.node, name}] = names_.at(name);
-  names_.at(name)->stale_nodes.erase(one.node);
+  // A concurrent group opens its files before any of its changes.
+  if (!sizes_before_group_.contains(names_.at(name))) names_.at(name)->stale_nodes.erase(one.node);
 }
 
 void FuzzHazards::change_names(const FuzzOperation& one) {
@@ -78,9 +79,13 @@ void FuzzHazards::change_size(const FuzzOperation& one, File& file, const File& 
   std::set<int64_t> sizes = may_fail ? file.sizes : std::set<int64_t>();
   for (const int64_t size : file.sizes)
     for (const int64_t source_size : source.sizes) sizes.insert(size_after(one, size, source_size));
-  // Appends that may fail double the number of sizes. An odd size has every hazard of the sizes above it.
+  // Appends that may fail double the number of sizes.
   constexpr size_t kMaxSizes = 16;
-  if (sizes.size() > kMaxSizes) sizes = {*sizes.begin(), *sizes.begin() | 1, *sizes.rbegin()};
+  const int64_t min = *sizes.begin(), max = *sizes.rbegin();
+  const bool may_end_anywhere =
+      may_copy_less(one, source) && std::min(max, last_start_of(one) + one.length) > min;
+  // Of two adjacent sizes, one is unaligned after any append. The upper pair also outlasts extensions.
+  if (sizes.size() > kMaxSizes || may_end_anywhere) sizes = {min, min + 1, max - 1, max};
   if (sizes != file.sizes || sizes.size() > 1)
     for (int node = 1; node <= volume_.nodes; ++node)
       if (node != one.node) file.stale_nodes.insert(node);
@@ -90,7 +95,6 @@ void FuzzHazards::change_size(const FuzzOperation& one, File& file, const File& 
 void FuzzHazards::apply(const FuzzOperation& one) {
   if (one.kind == Op::next_program) *this = FuzzHazards(volume_);
   const bool is_concurrent = std::exchange(follows_concurrent_, one.concurrent) || one.concurrent;
-  if (!one.concurrent) sizes_before_group_.clear();
   if (one.kind == Op::fill || one.kind == Op::immutable || one.kind == Op::fail_reads) may_fail_ = true;
   if (one.kind == Op::power_cut || one.kind == Op::kill)
     for (const FilePtr& file : names_)
@@ -98,6 +102,7 @@ void FuzzHazards::apply(const FuzzOperation& one) {
   change_names(one);
   if (one.has(kUsesDescriptor)) open(one, one.file);
   if (copies_range(one)) open(one, one.source);
+  if (!one.concurrent) sizes_before_group_.clear();
   const FilePtr file = one.has(kNamesFile) ? find(one, one.file) : nullptr;
   if (!file) return;
   const FilePtr source = copies_range(one) ? find(one, one.source) : std::make_shared<File>();
@@ -125,7 +130,14 @@ void FuzzHazards::apply(const FuzzOperation& one) {
     file->xattrs.insert(one.offset + i * one.stride);
 }
 
+/// The VFS shortens copy_file_range() to the size of the source that the node has cached.
+bool FuzzHazards::may_copy_less(const FuzzOperation& one, const File& source) const {
+  return one.kind == Op::copy_range && descriptors_.contains({one.node, one.source}) &&
+         source.stale_nodes.contains(one.node);
+}
+
 bool FuzzHazards::is_unaligned_clone(const FuzzOperation& one, const File& file, const File& source) const {
+  if (may_copy_less(one, source)) return true;
   return std::ranges::any_of(source.sizes, [&](int64_t source_size) {
     const int64_t rest = source_size - one.argument;
     const int64_t length = one.kind == Op::clone ? rest : std::min(one.length, rest);

@@ -37,6 +37,7 @@ class FuzzHazards {
   void open(const FuzzOperation& one, int name);
   void change_names(const FuzzOperation& one);
   void change_size(const FuzzOperation& one, File& file, const File& source) const;
+  bool may_copy_less(const FuzzOperation& one, const File& source) const;
   bool is_unaligned_clone(const FuzzOperation& one, const File& file, const File& source) const;
 
   FuzzVolume volume_;

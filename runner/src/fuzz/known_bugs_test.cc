@@ -91,6 +91,16 @@ TEST(KnownFuzzBugs, OnlyTheOperationWithAHazardIsOmitted) {
   EXPECT_EQ(
       count_omitted("append stale-size", "node2 append a length=1\nnode1 stat a\nnode1 append a length=1"),
       0U);
+  const std::string copy = "node1 copy-range b source=a length=12288",
+                    appends = "node1 append a length=3584\nnode2 append a length=512\n";
+  EXPECT_EQ(count_omitted("copy-range unaligned", appends + "node1 write b length=16384\n" + copy), 1U);
+  EXPECT_EQ(count_omitted("copy-range unaligned", appends + "node1 stat a\n" + copy), 0U);
+  EXPECT_EQ(count_omitted("truncate tail-page",
+                          appends + copy + "\nnode1 write b length=4096\nnode1 truncate b size=0"),
+            1U);
+  EXPECT_EQ(
+      count_omitted("append stale-size", "node1 append a length=1 &\nnode2 fsync a\nnode2 append a length=1"),
+      1U);
   EXPECT_EQ(count_omitted("punch crosses-eof.*shared",
                           "node1 punch a length=9000\nnode1 reflink b source=a\n"
                           "node1 punch a length=8192\nnode1 punch b length=9000"),
