@@ -36,6 +36,13 @@ Bug adapt_bug_to_kernel(Bug bug, const std::string& kernel) {
   return bug;
 }
 
+bool compares_binary_kernels(const Bug& bug, const std::string& kernel) {
+  const auto is_unpatched = [](const BugKernel& one) {
+    return one.last_series_part == "none" && one.patches.empty();
+  };
+  return is_debian_name(kernel) && is_unpatched(bug.bad_kernel) && is_unpatched(bug.good_kernel);
+}
+
 std::string kernel_make_variable_value(const Bug& bug, const BugKernel& bug_kernel,
                                        const std::string& kernel) {
   if (!is_debian_name(kernel)) return kernel;

@@ -25,4 +25,8 @@ Bug adapt_bug_to_kernel(Bug bug, const std::string& kernel);
 std::string kernel_make_variable_value(const Bug& bug, const BugKernel& bug_kernel,
                                        const std::string& kernel);
 
+/// True if the bad and the good kernel are two versions of Debian's kernel without patches. They need no
+/// source, which the lab cannot build for every version. `bug` is a result of adapt_bug_to_kernel().
+bool compares_binary_kernels(const Bug& bug, const std::string& kernel);
+
 }  // namespace o2lab

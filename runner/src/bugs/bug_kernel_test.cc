@@ -26,6 +26,7 @@ TEST(BugKernel, OnDebianGoodAndBadKernelGetOnlyTheirOwnPatches) {
   bug = adapt_bug_to_kernel(bug, "debian");
   EXPECT_EQ(bug.bad_kernel.description(), "the unpatched kernel");
   EXPECT_EQ(bug.good_kernel.description(), "the unpatched kernel + fix.patch");
+  EXPECT_FALSE(compares_binary_kernels(bug, "debian"));
   EXPECT_EQ(kernel_make_variable_value(bug, bug.good_kernel, "debian"), "debian");
 }
 
@@ -38,6 +39,7 @@ TEST(BugKernel, OnDebianTheGoodKernelKeepsTheFixesIfOneOfThemFixesTheBug) {
   EXPECT_EQ(bug.good_kernel.description(), "the patched kernel");
   EXPECT_EQ(kernel_make_variable_value(bug, bug.good_kernel, "debian-7.3"), "stock");
   EXPECT_EQ(bug.linux_version, "7.3");
+  EXPECT_FALSE(compares_binary_kernels(bug, "debian-7.3"));
 }
 
 TEST(BugKernel, PlainDebianHasTheVersionThatTheBugNames) {
@@ -48,6 +50,8 @@ TEST(BugKernel, PlainDebianHasTheVersionThatTheBugNames) {
   EXPECT_EQ(kernel_make_variable_value(bug, bug.bad_kernel, "debian"), "debian-6.1");
   EXPECT_EQ(kernel_make_variable_value(bug, bug.good_kernel, "debian"), "debian-7.3");
   EXPECT_EQ(bug.good_kernel.description(), "the unpatched 7.3 kernel");
+  EXPECT_TRUE(compares_binary_kernels(bug, "debian"));
+  EXPECT_FALSE(compares_binary_kernels(bug, "debug"));
 }
 
 }  // namespace bug_kernel_test

@@ -55,9 +55,13 @@ KernelBuild build_bug_kernel(const RunOptions& run, const Bug& bug, const std::s
                              const StopFd& stop) {
   const KernelBuilder builder(run.repository, stop);
   const BugKernel& kernel = bad ? bug.bad_kernel : bug.good_kernel;
-  const KernelRef link = KernelRef(flavour).for_bug(bug.id, bad);
   const KernelRef configured(kernel_for_case(run, find_case(bug.case_name)->spec,
                                              kernel_make_variable_value(bug, kernel, flavour), stop));
+  if (configured.is_binary() && compares_binary_kernels(bug, flavour)) {
+    ensure_kernel_built(run.repository, configured.name(), stop, stdout);
+    return load_kernel(run.repository, configured.name());
+  }
+  const KernelRef link = KernelRef(flavour).for_bug(bug.id, bad);
   builder.build_modules(
       {.flavour = configured.base().name(),
        .series_end = kernel.last_series_part,
@@ -105,6 +109,9 @@ ReproResult reproduce_bug(const ReproOptions& options, const Bug& reported, cons
                                  std::nullopt};
   if ((options.both || options.all) && bug.has_good_kernel)
     kernels.good = build_bug_kernel(options.run, bug, flavour, false, stop);
+  if (kernels.good && kernels.good->flavour == kernels.bad.flavour)
+    fail(ErrorKind::input, "{}: {} is also the good kernel: give --kernel another version, or omit --both",
+         bug.id, kernels.bad.flavour);
   RunOptions run_options = options.run;
   run_options.run_id = new_run_id();
   run_options.flavour = kernels.bad.flavour;
