@@ -13,6 +13,7 @@
 #include "commands/nightly/kernel_tree.h"
 #include "commands/nightly/night_cases.h"
 #include "commands/nightly/night_items.h"
+#include "kernel/kernel_ref.h"
 #include "kernel/source_commit.h"
 #include "report/json.h"
 
@@ -60,9 +61,12 @@ void record_build(const Night& night, const Configuration& row) {
   write_file(dir / "source.json", pretty_json({{"night", night.name()},
                                                {"commit", commit},
                                                {"fixes", fixes_of_root(night.root_of(row))}}));
-  write_lines(dir / "built", {trimmed(fmt::format("{} {} {:.12}{}", kernel_name_for_users(row.kernel()),
-                                                  info.at("source").value("version", ""), commit,
-                                                  commit.ends_with(kDirtySuffix) ? kDirtySuffix : ""))});
+  const bool is_unpatched =
+      KernelRef(row.kernel()).is_flavour() && info.contains("patches") && info.at("patches").empty();
+  const std::string name = kernel_name_for_users(row.kernel()) + (is_unpatched ? "@none" : "");
+  write_lines(dir / "built",
+              {trimmed(fmt::format("{} {} {:.12}{}", name, info.at("source").value("version", ""), commit,
+                                   commit.ends_with(kDirtySuffix) ? kDirtySuffix : ""))});
 }
 
 /// Without a base, every failure is new, so a base that does not build is no problem.
