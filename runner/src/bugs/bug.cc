@@ -8,6 +8,7 @@
 
 #include "base/error.h"
 #include "base/installed.h"
+#include "base/once_cache.h"
 #include "base/pattern.h"
 #include "base/toml_reader.h"
 #include "base/user_text.h"
@@ -211,15 +212,19 @@ Bug load_bug(const fs::path& repository, const std::string& id, BugReferences re
 }
 
 std::vector<Bug> load_valid_bugs(const fs::path& repository) {
-  std::vector<Bug> out;
-  for (const std::string& id : bug_ids(repository)) {
-    try {
-      out.push_back(load_bug(repository, id, BugReferences::unchecked));
-    } catch (const Error& error) {
-      fmt::print(stderr, "o2lab: warning: this bug does not count as known: {}\n", error.what());
+  // The cache also keeps each warning from being repeated.
+  static OnceCache<fs::path, std::vector<Bug>> bugs;
+  return bugs.get(repository, [](const fs::path& root) {
+    std::vector<Bug> out;
+    for (const std::string& id : bug_ids(root)) {
+      try {
+        out.push_back(load_bug(root, id, BugReferences::unchecked));
+      } catch (const Error& error) {
+        fmt::print(stderr, "o2lab: warning: this bug does not count as known: {}\n", error.what());
+      }
     }
-  }
-  return out;
+    return out;
+  });
 }
 
 }  // namespace o2lab

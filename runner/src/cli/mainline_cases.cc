@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "base/once_cache.h"
 #include "bugs/bug.h"
 #include "caseapi/case_stacks.h"
 #include "caseapi/series_parts.h"
@@ -16,9 +15,8 @@ bool tests_recorded_mainline_bug(const fs::path& repository, const CaseSpec& spe
   std::set<std::string> parts{spec.part, spec.from_part};
   parts.erase("");
   if (parts != std::set<std::string>{series_part::kGeneralFixesPart}) return false;
-  static OnceCache<fs::path, std::vector<Bug>> bugs;
   const std::string name = spec.suite + "." + spec.name;
-  return std::ranges::any_of(bugs.get(repository, load_valid_bugs),
+  return std::ranges::any_of(load_valid_bugs(repository),
                              [&](const Bug& bug) { return bug.affects_case(name); });
 }
 

@@ -74,8 +74,7 @@ LiveCluster::ReportFilter known_lockdep_filter(const RegisteredCase& test_case, 
 std::string lockdep_reproducer_skip_reason(const RegisteredCase& test_case, Lab& lab) {
   if (lab.record().failed() || std::ranges::none_of(lab.nodes(), has_lockdep)) return "";
   // The bugs that the kernel should not have count too, because the case guards against their return.
-  static const std::vector<Bug> all_bugs = load_valid_bugs(repository_root());
-  for (const Bug& bug : all_bugs)
+  for (const Bug& bug : load_valid_bugs(repository_root()))
     if (needs_lockdep(bug) && bug.affects_case(test_case.full_name()) && is_lockdep_off(lab))
       return "another bug has switched off lockdep, so this case cannot show " + bug.id;
   return "";
