@@ -201,6 +201,19 @@ std::set<std::string> remove_known_triggers(FuzzProgram& program, const std::vec
   return out;
 }
 
+std::set<std::string> remove_triggers_and_space_past_eof(FuzzProgram& program,
+                                                         std::vector<KnownFuzzBug> known) {
+  std::set<std::string> out = remove_known_triggers(program, known, false);
+  if (out.empty()) return out;
+  known.push_back({.bug = "",
+                   .file_system = program.volume.file_system,
+                   .symptom = "",
+                   .operations = {"preallocate crosses-eof"}});
+  out.merge(remove_known_triggers(program, known, false));
+  out.erase("");
+  return out;
+}
+
 KnownFuzzBug describe_fuzz_bug(const std::string& name, const FuzzProgram& program,
                                const std::vector<std::string>& symptoms) {
   std::vector<std::string> patterns;

@@ -43,6 +43,11 @@ std::vector<KnownFuzzBug> known_fuzz_bugs_of(const std::vector<Bug>& bugs);
 /// Returns the bugs whose triggers the program had.
 std::set<std::string> remove_known_triggers(FuzzProgram& program, const std::vector<KnownFuzzBug>& known,
                                             bool costly_too);
+/// Removes the triggers of the bugs without a symptom from a program that keeps its files. A file may then be
+/// shorter than the program assumes, and fsck reports space past EOF as damage, so such preallocations go
+/// too.
+std::set<std::string> remove_triggers_and_space_past_eof(FuzzProgram& program,
+                                                         std::vector<KnownFuzzBug> known);
 
 /// Returns a predicate for the bug that the shrunk `program` shows with one of `symptoms`.
 KnownFuzzBug describe_fuzz_bug(const std::string& name, const FuzzProgram& program,

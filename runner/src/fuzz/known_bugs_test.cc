@@ -107,6 +107,18 @@ TEST(KnownFuzzBugs, OnlyTheOperationWithAHazardIsOmitted) {
             1U);
 }
 
+TEST(KnownFuzzBugs, OmittedPreallocationUncoversNoTrigger) {
+  const std::string start = "volume ocfs2 nodes=2\nnode1 write a length=8192\n";
+  FuzzProgram program = parse_fuzz_program(start +
+                                           "node1 link b source=a\nnode1 preallocate b length=4096\n"
+                                           "node1 read b length=1 &\nnode2 read b length=1 &\nnode1 stat a");
+  const std::vector<KnownFuzzBug> known{
+      {.bug = "link", .file_system = "ocfs2", .symptom = "", .operations = {"link"}},
+      {.bug = "create", .file_system = "ocfs2", .symptom = "", .operations = {"* concurrent creates"}}};
+  EXPECT_THAT(remove_triggers_and_space_past_eof(program, known), testing::ElementsAre("create", "link"));
+  EXPECT_EQ(program, parse_fuzz_program(start + "node1 stat a"));
+}
+
 TEST(KnownFuzzBugs, WrongTimeBelongsToTheCallThatHadToSetIt) {
   const KnownFuzzBug known =
       known_fuzz_bugs_of({load_bug(repository_root(), "clone-time", BugReferences::unchecked)}).back();

@@ -88,12 +88,8 @@ bool excuse_known_wrong_time(Lab& lab, const FuzzProgram& program, const FuzzFin
 
 void run_fuzz_program_on_mounted_volume(Lab& lab, FuzzProgram program) {
   const std::vector<KnownFuzzBug> known = known_fuzz_bugs_of(possible_bugs_of(lab));
-  const std::set<std::string> avoided = remove_known_triggers(program, known, false);
-  for (const std::string& bug : avoided) lab.record().note_known_bug(bug, bug_effect::kAvoided);
-  // A file may now be shorter than the program assumes, and fsck reports space past EOF as damage.
-  const KnownFuzzBug space_past_eof{
-      .bug = "", .file_system = "ocfs2", .symptom = "", .operations = {"preallocate crosses-eof"}};
-  if (!avoided.empty()) program = space_past_eof.without_trigger(program);
+  for (const std::string& bug : remove_triggers_and_space_past_eof(program, known))
+    lab.record().note_known_bug(bug, bug_effect::kAvoided);
   const fs::path& dir = lab.cluster().plan().log_dir;
   write_file(dir / "program.txt", text_of(program));
   std::ofstream log(dir / "calls.log");

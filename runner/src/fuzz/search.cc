@@ -351,6 +351,7 @@ class FuzzSearch {
         if (!known.operations.empty() && known.has_symptom(suspect.finding.symptom) &&
             known.may_occur_in(part) && !known.may_occur_in(suspect.program))
           part = known.without_trigger(part);
+      remove_known_triggers(part, job_.known, false);
       if (!part.operations.empty()) append_part(out.operations, part.operations);
     }
     return out;
