@@ -115,7 +115,7 @@ std::vector<std::string> bug_ids(const fs::path& repository);
 /// Loads cases/bugs/ID/bug.toml. Throws ErrorKind::input if the bug does not exist or its file is invalid.
 Bug load_bug(const fs::path& repository, const std::string& id,
              BugReferences references = BugReferences::checked);
-/// Loads all bugs. An invalid bug.toml is skipped with a warning.
+/// Loads all bugs, once in each process. An invalid bug.toml is skipped with a warning.
 std::vector<Bug> load_valid_bugs(const fs::path& repository);
 
 }  // namespace o2lab

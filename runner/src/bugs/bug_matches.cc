@@ -62,6 +62,12 @@ std::vector<BugMatch> match_bugs(const std::vector<Bug>& bugs, const CaseResult&
   return out;
 }
 
+std::vector<Symptom> symptoms_of(const std::vector<BugMatch>& matches) {
+  std::vector<Symptom> out;
+  for (const BugMatch& match : matches) out.push_back(match.symptom);
+  return out;
+}
+
 const Bug* match_known_race(const std::vector<Bug>& bugs, const CaseResult& result, const fs::path& run_dir) {
   if (result.verdict != Verdict::fail) return nullptr;
   CaseResult attempt = result;

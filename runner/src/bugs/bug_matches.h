@@ -15,6 +15,8 @@ struct BugMatch {
 std::vector<BugMatch> match_bugs(const std::vector<Bug>& bugs, const CaseResult& result,
                                  const fs::path& run_dir);
 
+std::vector<Symptom> symptoms_of(const std::vector<BugMatch>& matches);
+
 /// Returns the bug whose race has ended this attempt, or null. It is also null if the attempt has a finding
 /// that cannot follow from the race, because a retry would discard that evidence.
 const Bug* match_known_race(const std::vector<Bug>& bugs, const CaseResult& result, const fs::path& run_dir);

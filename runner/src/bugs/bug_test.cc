@@ -148,6 +148,25 @@ TEST(BugReproduction, CountsOtherFailuresAndErrorsSeparately) {
             "0 of 1 runs, 0 % [0 to 79.3 %], 1 with another failure: CASE: another, 1 without a verdict");
 }
 
+TEST(BugReproduction, AFurtherSymptomIsNoOtherFailureButCannotReplaceTheSymptom) {
+  const auto reproductions = [](const std::string& failure, const FurtherSymptom& further) {
+    Bug bug = parse(kValidBugToml);
+    bug.further_symptoms = {further};
+    CaseResult result = failed(failure);
+    result.messages.front().kind = FindingKind::timeout;
+    result.messages.push_back({.text = "record 9 is lost", .kind = FindingKind::audit});
+    BugReproduction trial(bug, false);
+    trial.add_result(true, result, "/nowhere");
+    return trial.tally(true).reproduced;
+  };
+  const Symptom lost{"", "is lost"};
+  EXPECT_EQ(reproductions("stuck for 1 s", {{"*"}, lost}), 1);
+  EXPECT_EQ(reproductions("another", {{"*"}, lost}), 0);
+  EXPECT_EQ(reproductions("stuck for 1 s", {{"Other.Case"}, lost}), 0);
+  EXPECT_EQ(reproductions("stuck for 1 s", {{"*"}, lost, {"not logged"}}), 0);
+  EXPECT_EQ(reproductions("stuck for 1 s", {{"*"}, lost, {}, {.before = "6.1"}}), 0);
+}
+
 TEST(BugReproduction, SymptomWithAnUnrelatedFindingCountsAsOtherFailure) {
   const Bug bug = parse(kValidBugToml);
   const auto with = [](FindingKind kind, const std::string& text) {

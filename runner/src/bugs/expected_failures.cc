@@ -44,12 +44,6 @@ Day read_required_date(const toml::table& table, const char* key, const std::str
   return Day{std::chrono::year(date->year), std::chrono::month(date->month), std::chrono::day(date->day)};
 }
 
-std::vector<Symptom> symptoms_of(const std::vector<BugMatch>& matches) {
-  std::vector<Symptom> out;
-  for (const BugMatch& match : matches) out.push_back(match.symptom);
-  return out;
-}
-
 std::string bug_title_and_path(const Bug& bug) {
   return fmt::format("{} (cases/bugs/{}/bug.toml)", bug.title, bug.id);
 }

@@ -29,9 +29,7 @@ bool is_excused(const toml::table& sample, const std::string& from = "", const s
                       .audit = optional_string(sample, "audit", "sample")}};
   const TemporaryDir run(fs::temp_directory_path());
   write_file(run.path() / "node1.console", text_at("console"));
-  std::vector<Symptom> symptoms;
-  for (const BugMatch& match : match_bugs(bugs, result, run.path())) symptoms.push_back(match.symptom);
-  return unexplained_findings(symptoms, result).empty();
+  return unexplained_findings(symptoms_of(match_bugs(bugs, result, run.path())), result).empty();
 }
 
 TEST(ShippedSymptoms, ExcuseTheRecordedFindingButNoOtherDamage) {

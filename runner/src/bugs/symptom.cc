@@ -75,6 +75,15 @@ bool symptom_explains_damage(const Symptom& symptom, const Finding& finding, con
                              [&](const std::string& entry) { return is_listed_damage(entry, part); });
 }
 
+/// A node that spins on a lock of a killed task writes no further heartbeat. The time of that finding is the
+/// last heartbeat, which may precede the report by one heartbeat interval and the console's delay. A much
+/// later silence may have another cause, or belong to the next boot.
+bool is_silence_after_crash(const Finding& finding, const Finding& crash) {
+  return finding.kind == FindingKind::audit && !crash.nodes.empty() &&
+         finding.seen.starts_with(fmt::format("node{} wrote no heartbeat", crash.nodes.front())) &&
+         finding.at && crash.at && *finding.at >= *crash.at - 3s && *finding.at <= *crash.at + 10s;
+}
+
 }  // namespace
 
 std::string pattern_error(const std::string& pattern) {
@@ -114,6 +123,7 @@ std::vector<Finding> unexplained_findings(const std::vector<Symptom>& symptoms, 
   const auto any_symptom = [&](const auto& predicate) { return std::ranges::any_of(symptoms, predicate); };
   std::set<int> nodes_with_symptom;      // nodes with a kernel report that shows a symptom
   std::set<int> nodes_with_killed_task;  // by such a report; the task keeps its spinlocks
+  std::vector<Finding> known_crashes;
   const auto is_known_report = [&](const Finding& finding, const std::vector<CaseKernelReport>& reports) {
     const int node = finding.nodes.empty() ? 0 : finding.nodes.front();
     bool known = any_symptom(
@@ -127,7 +137,10 @@ std::vector<Finding> unexplained_findings(const std::vector<Symptom>& symptoms, 
               any_symptom([&](const Symptom& one) {
                 return first_matching_line(report.text, one.console_regex).has_value();
               });
-      if (known && (is(ReportKind::bug) || is(ReportKind::oops))) nodes_with_killed_task.insert(node);
+      if (known && (is(ReportKind::bug) || is(ReportKind::oops))) {
+        nodes_with_killed_task.insert(node);
+        known_crashes.push_back(finding);
+      }
       if (is(ReportKind::panic)) nodes_with_killed_task.erase(node);
     }
     if (known) nodes_with_symptom.insert(node);
@@ -137,11 +150,16 @@ std::vector<Finding> unexplained_findings(const std::vector<Symptom>& symptoms, 
     return finding.kind == FindingKind::death && finding.seen == name_of(Cause::panic) &&
            !finding.nodes.empty() && nodes_with_symptom.contains(finding.nodes.front());
   };
+  const auto is_silence_by_known_crash = [&](const Finding& finding) {
+    return std::ranges::any_of(known_crashes,
+                               [&](const Finding& crash) { return is_silence_after_crash(finding, crash); });
+  };
   std::vector<Finding> out;
   for (const Finding& finding : findings_of(result)) {
     if (finding.kind == FindingKind::kernel_report) {
       if (!is_known_report(finding, result.kernel_reports)) out.push_back(finding);
-    } else if (finding.kind != FindingKind::note && !is_death_by_known_panic(finding)) {
+    } else if (finding.kind != FindingKind::note && !is_death_by_known_panic(finding) &&
+               !is_silence_by_known_crash(finding)) {
       for (const Finding& part : split_by_fsck_problem_code(finding))
         if (!any_symptom([&](const Symptom& one) { return symptom_explains_damage(one, finding, part); }))
           out.push_back(part);

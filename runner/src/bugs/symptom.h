@@ -40,7 +40,7 @@ bool node_logs_match(const std::string& pattern, const CaseResult& result, const
 /// retried attempts. A symptom explains findings that match Symptom::finding_regex, kernel reports that match
 /// Symptom::console_regex, file system damage listed in Symptom::fsck_codes, and the panic and node death
 /// that follow a matching kernel report. After a matching BUG or Oops, it explains a lockup on a spinlock
-/// too.
+/// and the end of that node's heartbeat too.
 std::vector<Finding> unexplained_findings(const std::vector<Symptom>& symptoms, const CaseResult& result);
 
 }  // namespace o2lab

@@ -66,6 +66,25 @@ TEST(Symptom, AKnownCrashCoversALockupOnTheSpinlockThatItLeftBehind) {
   EXPECT_FALSE(explains_lockup(ReportKind::warning, "native_queued_spin_lock_slowpath"));
 }
 
+TEST(Symptom, AKnownCrashCoversTheLaterSilenceOfItsNode) {
+  const auto explains_silence = [](ReportKind kind, const std::string& text, int seconds_after_report) {
+    CaseResult result = recorded("A.a", [&](CaseRecord& record) {
+      record_report(record, kind, "report in dlm_x");
+      record_audit(record, "a_node_called_down_was_silent", text);
+    });
+    const TimePoint crash = Clock::now();
+    result.messages.front().at = crash;
+    result.messages.back().at = crash + std::chrono::seconds(seconds_after_report);
+    return explains({"in dlm_x", ""}, result);
+  };
+  EXPECT_TRUE(explains_silence(ReportKind::bug, "node1 wrote no heartbeat for 8.611 s", -2));
+  EXPECT_FALSE(explains_silence(ReportKind::bug, "node1 wrote no heartbeat for 8.611 s", -8));
+  EXPECT_FALSE(explains_silence(ReportKind::bug, "node1 wrote no heartbeat for 8.611 s", 60));
+  EXPECT_FALSE(explains_silence(ReportKind::bug, "node2 wrote no heartbeat for 8.611 s", 0));
+  EXPECT_FALSE(explains_silence(ReportKind::bug, "node1 declared node2 down", 0));
+  EXPECT_FALSE(explains_silence(ReportKind::warning, "node1 wrote no heartbeat for 8.611 s", 0));
+}
+
 TEST(Symptom, TheWordingOfAnEarlierReleaseMatches) {
   EXPECT_TRUE(explains_in_mkdir("ended with 1", [](CaseRecord& record) {
     record.fail(FailureClass::expectation,

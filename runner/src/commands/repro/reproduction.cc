@@ -7,6 +7,7 @@
 
 #include "base/strings.h"
 #include "base/valid_text.h"
+#include "bugs/bug_matches.h"
 #include "kernel/kernel_ref.h"
 #include "report/stored_runs.h"
 #include "reproducer/reproducer_file.h"
@@ -15,10 +16,17 @@ namespace o2lab {
 
 namespace {
 
-/// Returns a kernel report or an audit finding that the symptom does not cover. Failed checks, timeouts and
+/// Returns a kernel report or an audit finding that no symptom of the bug covers. Failed checks, timeouts and
 /// node deaths do not count, because they are how the case notices the bug.
-std::optional<std::string> unrelated_failure(const Symptom& symptom, const CaseResult& result) {
-  for (const Finding& one : unexplained_findings({symptom}, result))
+std::optional<std::string> unrelated_failure(Bug bug, const CaseResult& result, const fs::path& run_dir) {
+  // The result does not tell whether its kernel meets a condition.
+  std::erase_if(bug.further_symptoms, [](const FurtherSymptom& one) {
+    return !one.condition.since.empty() || !one.condition.before.empty() || !one.condition.config.empty();
+  });
+  std::vector<Symptom> symptoms = symptoms_of(match_bugs({bug}, result, run_dir));
+  // match_bugs() misses a symptom that only a console shows.
+  symptoms.push_back(bug.symptom);
+  for (const Finding& one : unexplained_findings(symptoms, result))
     if (one.kind == FindingKind::kernel_report || one.kind == FindingKind::audit)
       return to_truncated_line(one.text);
   return {};
@@ -66,7 +74,7 @@ CaseResult BugReproduction::add_result(bool bad, CaseResult result, const fs::pa
     return result;
   }
   auto line = find_symptom(bug_.symptom, result, run_dir);
-  const auto other = line ? unrelated_failure(bug_.symptom, result) : std::nullopt;
+  const auto other = line ? unrelated_failure(bug_, result, run_dir) : std::nullopt;
   if (other) line.reset();
   tally.inconclusive_in_a_row = line || result.verdict == Verdict::pass ? 0 : tally.inconclusive_in_a_row + 1;
   const auto prepend_message = [&](const std::string& text) {
@@ -87,7 +95,7 @@ CaseResult BugReproduction::add_result(bool bad, CaseResult result, const fs::pa
     prepend_message(kReproducedOnGoodKernel + *line);
   } else if (other) {
     prepend_message(
-        "the bug reproduced together with another failure; if the bug causes that failure too, add it to [symptom] in bug.toml: " +
+        "the bug reproduced together with another failure; if the bug causes that failure too, add it to [symptom] or [[also]] in bug.toml: " +
         *other);
   } else if (result.verdict == Verdict::fail) {
     prepend_message("the case failed, but without the symptom of the bug");
