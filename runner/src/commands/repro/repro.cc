@@ -50,6 +50,11 @@ struct ReproOptions {
   int bundles_per_bug = 1;  ///< one is enough, because the kernels of a bug can be rebuilt in seconds
 };
 
+KernelBuild build_and_load_kernel(const RunOptions& run, const std::string& kernel, const StopFd& stop) {
+  ensure_kernel_built(run.repository, kernel, stop, stdout);
+  return load_kernel(run.repository, kernel);
+}
+
 /// Builds the kernel that has the bug (`bad`), or the kernel that does not.
 KernelBuild build_bug_kernel(const RunOptions& run, const Bug& bug, const std::string& flavour, bool bad,
                              const StopFd& stop) {
@@ -57,10 +62,8 @@ KernelBuild build_bug_kernel(const RunOptions& run, const Bug& bug, const std::s
   const BugKernel& kernel = bad ? bug.bad_kernel : bug.good_kernel;
   const KernelRef configured(kernel_for_case(run, find_case(bug.case_name)->spec,
                                              kernel_make_variable_value(bug, kernel, flavour), stop));
-  if (configured.is_binary() && compares_binary_kernels(bug, flavour)) {
-    ensure_kernel_built(run.repository, configured.name(), stop, stdout);
-    return load_kernel(run.repository, configured.name());
-  }
+  if (configured.is_binary() && compares_binary_kernels(bug, flavour))
+    return build_and_load_kernel(run, configured.name(), stop);
   const KernelRef link = KernelRef(flavour).for_bug(bug.id, bad);
   builder.build_modules(
       {.flavour = configured.base().name(),
@@ -72,8 +75,8 @@ KernelBuild build_bug_kernel(const RunOptions& run, const Bug& bug, const std::s
   return load_kernel(builder.repository(), link.name());
 }
 
-/// True if no patch is applied to this kernel. Debian's kernel is compiled for a comparison with the good
-/// kernel, and for a bug that needs a patch.
+/// True if the kernel runs as the user has named it. For a comparison with the good kernel, and for a bug
+/// that needs a patch, build_bug_kernel() decides.
 bool runs_unchanged(const ReproOptions& options, const Bug& bug, const KernelRef& kernel) {
   const bool needs_patches =
       ((options.both || options.all) && bug.has_good_kernel) || !bug.bad_kernel.patches.empty();
@@ -89,9 +92,7 @@ KernelBuild build_unchanged_kernel(const RunOptions& run, const Bug& bug, const 
                                    const StopFd& stop) {
   const std::string wanted =
       flavour == "debian" ? kernel_make_variable_value(bug, bug.bad_kernel, flavour) : flavour;
-  const std::string kernel = kernel_for_case(run, find_case(bug.case_name)->spec, wanted, stop);
-  ensure_kernel_built(run.repository, kernel, stop, stdout);
-  return load_kernel(run.repository, kernel);
+  return build_and_load_kernel(run, kernel_for_case(run, find_case(bug.case_name)->spec, wanted, stop), stop);
 }
 
 ReproResult reproduce_bug(const ReproOptions& options, const Bug& reported, const StopFd& stop) {
