@@ -43,6 +43,7 @@ nightly 'a new failure' 1 '^main: A.One: new: ' --sample 2 --only main,old,new,b
 check 'the longest untested configuration follows the main one' test "$(ran_on)" = 'main main main new new old old'
 check 'the longest untested case comes first' grep -qx "$untested" "$fake/ran"
 check 'a bug that no longer reproduces is new' grep -q '^bugs: some-bug: new: fail' "$tmp/out"
+check 'a bug leaves no bundle' grep -q -- '--bundles 0' "$fake/repro-command"
 check 'the matrix has the date of a cell' grep -q '<th>A.Two</th><td class="pass tonight".*>pass 20[-0-9]*<' "$nights/latest/index.html"
 check 'a message stays text in HTML' test "$(grep -c '<b>' "$nights/latest/index.html")" = 0
 check 'a message stays text in Markdown' grep -qF -- "- \`main: A.One: new: <b>wrong</b> | 'data'" "$nights/latest/summary.md"

@@ -83,8 +83,12 @@ ItemNames list_bug_items(Night&, const Configuration&) {
 
 ItemCommand bug_command(Night& night, const Configuration& row, const std::string& item,
                         const fs::path& results) {
+  std::vector<std::string> options = row.options;
+  // Each bug would leave a bundle of more than 100 MB, although its record reproduces it.
+  if (std::ranges::none_of(options, [](const std::string& word) { return word.starts_with("--bundles"); }))
+    options.insert(options.end(), {"--bundles", "0"});
   return {night.o2lab(row, night.root_of(row),
-                      concatenated({{"repro", item, "--both"}, row.options, {"--results", results}}))};
+                      concatenated({{"repro", item, "--both"}, options, {"--results", results}}))};
 }
 
 constexpr const char* kBugNotReproduced = "the bug does not reproduce on its bad kernel";
