@@ -6,6 +6,7 @@
 #include "base/lab_clock.h"
 #include "base/pass_time.h"
 #include "base/strings.h"
+#include "bugs/kernel_bugs.h"
 #include "caseapi/recovery_master.h"
 #include "caseapi/trigger_engine.h"
 #include "judge/lock_audit.h"
@@ -221,18 +222,28 @@ void ScenarioCluster::check_exclusion() {
   constexpr const char* kFailTwice = "{ echo an exclusive flock was granted twice >&2; exit 1; }";
   constexpr const char* kCheckWaiter = "! read error </run/errors || { echo $error >&2; exit 1; }; ";
   std::string checks = fmt::format("[ ! -e /run/errors ] || {}", kCheckWaiter);
+  std::string blocking_tries;
   NodeSet holders;
   for (const auto& [holder, waiter] : waiters_) {
     if (!members().contains(holder)) continue;
     holders.insert(holder);
     checks += fmt::format("[ $me != {} ] || [ ! -e /run/granted ] || {}; ", waiter, kFailTwice);
-    checks += fmt::format("[ $me = {0} ] || {{ flock -nE 75 9 9</mnt/x{0} && {1}; [ $? = 75 ]; }}; ", holder,
-                          kFailTwice);
+    if (!lab_.has_o2cb() && lab_.topology().file_system == "ocfs2" && members().contains(waiter) &&
+        avoid_known_bug(lab_, "nonblocking-flock-waits-on-dlm"))
+      blocking_tries += fmt::format("[ $me = {0} ] || (flock -n 9 9</mnt/x{0} && : >/run/twice) & ", holder);
+    else
+      checks += fmt::format("[ $me = {0} ] || {{ flock -nE 75 9 9</mnt/x{0} && {1}; [ $? = 75 ]; }}; ",
+                            holder, kFailTwice);
   }
+  // These tries block until the handover, unless a second master grants them. No event marks the former.
+  if (!blocking_tries.empty())
+    checks += fmt::format("(exec >/dev/null 2>&1; {}); sleep 3; [ ! -e /run/twice ] || {}", blocking_tries,
+                          kFailTwice);
   on(members(), "try the locks of other nodes", checks);
   on(holders, "hand the locks over",
      fmt::format("read p </run/holder; kill $p; until [ -s /run/granted ]; do sleep 1; done; {}",
                  kCheckWaiter));
+  if (!blocking_tries.empty()) on(members(), "end the tries", "while pidof flock; do sleep 1; done");
   on(members(), "take every lock", "for f in /mnt/x?; do flock 9 9<$f; done");
 }
 
