@@ -145,17 +145,18 @@ build_image() { # RELEASE REFRESH (yes: rebuild even if the image is up to date)
 in_network_namespace() { nsenter --net="/proc/$(cat "$state/network.pid")/ns/net" "$@"; }
 
 start_node() { # NODE
-  local kernel accelerator=tcg cpu=max,-cx16,-erms,-fsrm # as for the lab's nodes: runner/src/vm/domain_xml.cc
+  # These settings make TCG fast, as for the lab's nodes: runner/src/vm/domain_xml.cc and runner/src/cluster/node_plan.cc.
+  local kernel accelerator=tcg cpu=max,-cx16,-erms,-fsrm boot_options=norandmaps
   [ -d "$state" ] || die "the servers are not running; run $0 up" 2
   [ ! -d "/proc/$(cat "$state/node$1.pid" 2>/dev/null || echo none)" ] || die "node$1 is already running" 2
   # On some hosts /dev/kvm opens but cannot boot a guest, so use the result of the KVM probe of `o2lab doctor`.
-  if "$build/o2lab" doctor 2>/dev/null | grep -q '^ok *KVM'; then accelerator=kvm cpu=max; fi
+  if "$build/o2lab" doctor 2>/dev/null | grep -q '^ok *KVM'; then accelerator=kvm cpu=max boot_options=''; fi
   kernel=$(cat "$state/node$1.kernel" 2>/dev/null || echo first)
   in_network_namespace setsid qemu-system-x86_64 -name "node$1" -machine "q35,usb=off,accel=$accelerator" -cpu "$cpu" -m 1024 \
     -nodefaults -no-user-config -display none -pidfile "$state/node$1.pid" -monitor "pipe:$state/node$1.monitor" \
     -chardev "file,id=console,path=$state/node$1.console,append=on" -serial chardev:console \
     -kernel "$state/image/vmlinuz.$kernel" -initrd "$state/image/initrd.img.$kernel" \
-    -append "root=LABEL=server ro console=ttyS0 systemd.hostname=node$1" \
+    -append "root=LABEL=server ro console=ttyS0 systemd.hostname=node$1 $boot_options" \
     -drive "file=$state/node$1.qcow2,if=none,id=root,cache=unsafe" -device virtio-blk-pci,drive=root \
     -drive "file=$state/shared.img,format=raw,if=none,id=shared,cache=writeback,file.locking=off" \
     -device virtio-blk-pci,drive=shared,serial=shared,share-rw=on \
