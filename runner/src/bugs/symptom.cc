@@ -11,6 +11,7 @@
 #include "judge/fence_oracle.h"
 #include "judge/finding_id.h"
 #include "judge/older_results.h"
+#include "judge/silence_audit.h"
 
 namespace o2lab {
 
@@ -80,7 +81,7 @@ bool symptom_explains_damage(const Symptom& symptom, const Finding& finding, con
 /// later silence may have another cause, or belong to the next boot.
 bool is_silence_after_crash(const Finding& finding, const Finding& crash) {
   return finding.kind == FindingKind::audit && !crash.nodes.empty() &&
-         finding.seen.starts_with(fmt::format("node{} wrote no heartbeat", crash.nodes.front())) &&
+         finding.seen.starts_with(fmt::format("node{} {}", crash.nodes.front(), kWroteNoHeartbeat)) &&
          finding.at && crash.at && *finding.at >= *crash.at - 3s && *finding.at <= *crash.at + 10s;
 }
 

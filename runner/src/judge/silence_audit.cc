@@ -285,8 +285,8 @@ AuditResult audit_down_nodes_stopped_heartbeating(const std::vector<Event>& time
                !are_missing_heartbeats_explained(timeline, spans, down.node, best->last, down.at)) {
       result.wrong_since.push_back(best->last);
       result.findings.push_back(fmt::format(
-          "node{} wrote no heartbeat for {:.3f} s although no fault was in force, until node{} declared it down in region {} at {}",
-          down.node, to_seconds(best->silent), down.observer, down.region, when));
+          "node{} {} for {:.3f} s although no fault was in force, until node{} declared it down in region {} at {}",
+          down.node, kWroteNoHeartbeat, to_seconds(best->silent), down.observer, down.region, when));
     }
   }
   for (const LateFence& late : find_late_fences(timeline, record, regions)) {

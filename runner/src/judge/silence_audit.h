@@ -14,6 +14,8 @@
 namespace o2lab {
 
 inline constexpr const char* kDownNodeStoppedHeartbeatAuditName = "a_node_called_down_was_silent";
+/// Follows the node's name in the finding for a heartbeat that has stopped without a fault.
+inline constexpr const char* kWroteNoHeartbeat = "wrote no heartbeat";
 
 /// For disk heartbeat: checks each region DOWN event of node A about node B (o2hb_node_event of class region;
 /// the event for the whole node follows from the last region) against the recorded writes of B's block, by
