@@ -231,23 +231,25 @@ void ScenarioCluster::check_exclusion() {
     if (!lab_.has_o2cb() && lab_.topology().file_system == "ocfs2" && members().contains(waiter) &&
         avoid_known_bug(lab_, "nonblocking-flock-waits-on-dlm"))
       blocking_tries += fmt::format(
-          "[ $me = {0} ] || {{ exec 9</mnt/x{0}; (set +e; flock -nE 75 9; echo $?) >>/run/tries 2>&1 & }}; ",
+          "[ $me = {0} ] || {{ exec 9</mnt/x{0}; echo >>/run/started; (set +e; flock -nE 75 9; echo $?) >>/run/tries 2>&1 & }}; ",
           holder);
     else
       checks += fmt::format("[ $me = {0} ] || {{ flock -nE 75 9 9</mnt/x{0} && {1}; [ $? = 75 ]; }}; ",
                             holder, kFailTwice);
   }
-  // These tries block until the handover, unless a second master grants them. No event marks the former.
+  // These tries block until the handover, unless a second master grants them. A blocked request
+  // causes no event that could be awaited, so a wrong grant gets a fixed time to arrive.
   if (!blocking_tries.empty())
-    checks +=
-        fmt::format(": >/run/tries; {} sleep 3; ! grep -x 0 /run/tries || {}", blocking_tries, kFailTwice);
+    checks += fmt::format(": >/run/tries >/run/started; {} sleep 3; ! grep -x 0 /run/tries || {}",
+                          blocking_tries, kFailTwice);
   on(members(), "try the locks of other nodes", checks);
   on(holders, "hand the locks over",
      fmt::format("read p </run/holder; kill $p; until [ -s /run/granted ]; do sleep 1; done; {}",
                  kCheckWaiter));
   if (!blocking_tries.empty())
     on(members(), "end the tries",
-       "while pidof flock; do sleep 1; done; ! grep -vx -e 0 -e 75 /run/tries >&2");
+       "until [ $(wc -l </run/tries) -ge $(wc -l </run/started) ]; do sleep 1; done; "
+       "! grep -vx -e 0 -e 75 /run/tries >&2");
   on(members(), "take every lock", "for f in /mnt/x?; do flock 9 9<$f; done");
 }
 
