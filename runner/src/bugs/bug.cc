@@ -88,7 +88,8 @@ void check_bug_patches(const TomlReader& in, const char* key, const BugKernel& k
 
 void check_case_patterns(const TomlReader& in, const char* key, const std::vector<std::string>& patterns) {
   for (const std::string& pattern : patterns)
-    if (std::ranges::none_of(all_cases(), [&](const RegisteredCase& one) {
+    if (!pattern.starts_with(fmt::format("{}.", kXfstestsSuite)) &&
+        std::ranges::none_of(all_cases(), [&](const RegisteredCase& one) {
           return wildcard_matches(pattern, one.full_name());
         }))
       in.fail_at_key(key, "{}: no case matches this pattern: `{} list` shows all cases", pattern,

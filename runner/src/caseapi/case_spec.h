@@ -27,6 +27,8 @@ const char* name_of(Selection selection);
 
 /// The suite of the cases that reproduce a kernel bug (cases/bugs/).
 inline constexpr const char* kBugSuite = "Bug";
+/// The suite of the tests of xfstests, which are cases only in a run with --xfstests.
+inline constexpr const char* kXfstestsSuite = "Xfstests";
 
 /// The value of a setting, as a user wrote it in a script's header, a topology file or an option.
 struct SettingValue {

@@ -4,12 +4,11 @@
 
 #include <string>
 
+#include "caseapi/case_spec.h"
 #include "xfstests/configuration.h"
 #include "xfstests/test_list.h"
 
 namespace o2lab {
-
-inline constexpr const char* kXfstestsSuite = "Xfstests";
 
 /// The two parts of the name of a case, such as o2cb and generic/420.
 struct XfstestName {
