@@ -70,8 +70,9 @@ void RunStrategy::on_start(WorkerPool& pool) {
   } else {
     pool.journal() = std::move(resume_state_.journal);
     pool.journal().begin_session(limits_.first_worker_number);
+    // These cases do not run again, and the journal drops earlier results without a verdict when it ends.
     for (const CaseResult& one : resume_state_.finished_results)
-      if (one.verdict == Verdict::error) pool.journal().add(one);  // --resume does not retry this case
+      if (!one.has_verdict()) pool.journal().add(one);
     pool.result().cases = std::move(resume_state_.finished_results);
   }
 }
