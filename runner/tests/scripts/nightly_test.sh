@@ -165,6 +165,19 @@ printf '%s\n' 'all | suites | stock | | --topology two-node' 'one | suites | sto
 SUITES=$tmp/suites "${launcher[@]}" --dir "$tmp/xfstests-nights" --table "$tmp/suites-table" xfstests >"$tmp/out" 2>&1 || true
 check 'xfstests runs the quick group, without the topology' grep -qE '^all: xfstests: fail: .* stock -g quick -r --jobs auto ' "$tmp/out"
 check 'a row can choose the tests of xfstests' grep -qE '^one: xfstests: fail: .* stock -g log --jobs auto ' "$tmp/out"
+echo 'one | suites | stock | | xfstests -g replayed' >"$tmp/suites-table"
+echo timeout >"$fake/A.Test"
+SUITES=$tmp/suites nightly 'a failure before the end of the budget is reported' 1 '^one: A.Test: new: ' --dir "$tmp/cut-nights" --table "$tmp/suites-table"
+check 'that failure does not finish xfstests' grep -q '^one: xfstests: interrupted' "$tmp/out"
+rm "$fake/A.Test"
+xfstests_night=(--dir "$tmp/resumed-nights" --table "$tmp/suites-table")
+SUITES=$tmp/suites nightly 'the budget interrupts xfstests' 4 '^one: xfstests: interrupted' "${xfstests_night[@]}"
+touch "$fake/refuse-resume"
+SUITES=$tmp/suites nightly 'a refused resume is no error' 4 '^one: xfstests: interrupted' resume "${xfstests_night[@]}"
+check 'xfstests then starts again' test "$(<"$fake/ran")" = one:A.Test
+rm "$fake"/{refuse-resume,A.Suite}
+SUITES=$tmp/suites nightly 'a resumed night finishes xfstests' 0 '^one: xfstests: pass' resume "${xfstests_night[@]}"
+check 'its finished tests do not run again' test "$(<"$fake/ran")" = one:A.Suite
 
 echo 'costs | costs | stock | |' >"$tmp/table"
 echo '{"costs": [{"grown": true, "accepted": true}]}' >"$fake/costs"

@@ -70,7 +70,7 @@ class HistoryForRuns {
 /// report, and lets `o2lab run` give up a case that crashes the host again and again.
 ChildResult resume_night_run(Night& night, const Configuration& row, const NightRun& earlier,
                              std::set<std::string>& attempted) {
-  if (fs::exists(earlier.dir / "not-resumable")) return {};
+  if (!may_be_resumable(earlier.dir)) return {};
   std::vector<std::string> left = Journal::read_request(earlier.dir).cases;
   for (const CaseResult& one : earlier.run.cases)
     if (one.verdict != Verdict::error && !is_skipped_by_end_of_run(one, earlier.run))
@@ -78,12 +78,8 @@ ChildResult resume_night_run(Night& night, const Configuration& row, const Night
   const std::vector<std::string> due = due_items(night, row, attempted);
   const auto is_due = [&](const std::string& name) { return std::ranges::count(due, name) > 0; };
   if (!Journal::is_unfinished(earlier.dir) && (left.empty() || !std::ranges::all_of(left, is_due))) return {};
-  ChildResult result =
-      night.children.run(night.o2lab_with_budget(row, night.root_of(row), {"run", "--resume", earlier.dir}));
-  if (result.code == 2 && result.has_fatal_error && !row.is_planned) {
-    write_lines(earlier.dir / "not-resumable", {result.error});
-    return {};
-  }
+  ChildResult result = night.children.run(resume_command(night, row, earlier.dir));
+  if (!row.is_planned && mark_if_not_resumable(earlier.dir, result)) return {};
   attempted.insert(left.begin(), left.end());
   return result;
 }
@@ -158,7 +154,7 @@ std::vector<std::string> run_arguments_for(const Night& night, const Configurati
 
 bool has_unfinished_run(const Night& night, const Configuration& row) {
   return std::ranges::any_of(entries_matching(night.shard_dir_of(row), "[0-9]*"), [](const fs::path& run) {
-    return Journal::is_unfinished(run) && !fs::exists(run / "not-resumable");
+    return Journal::is_unfinished(run) && may_be_resumable(run);
   });
 }
 

@@ -44,13 +44,16 @@ class ItemRunner {
       if (!kind_.has_runs && !retried_.contains(item)) fs::remove_all(dir_ / item);
       const fs::path state = night_.history_file_of(row_).parent_path();
       if (!fs::exists(dir_ / item)) copy_state_file(state, dir_ / item);
+      const fs::path resumed = next.is_resumable ? run_to_resume(item) : fs::path();
+      if (!resumed.empty()) next.command = resume_command(night_, row_, resumed);
       next.command.log = log_of(item);
       next.command.labs = kind_.labs;
-      return ChildJob{next.command, [this, item, state](const ChildResult& ended) {
+      return ChildJob{next.command, [this, item, state, resumed](const ChildResult& ended) {
                         copy_state_file(dir_ / item, state);
                         const ItemResult result = result_of(item, ended);
-                        if (result.findings.size() == 1 && result.findings[0] == kind_.finding_to_retry &&
-                            retried_.insert(item).second)
+                        if ((!resumed.empty() && mark_if_not_resumable(resumed, ended)) ||
+                            (result.findings.size() == 1 && result.findings[0] == kind_.finding_to_retry &&
+                             retried_.insert(item).second))
                           attempted_.erase(item);
                         else
                           record(result, Clock::now() - ended.took);
@@ -59,11 +62,21 @@ class ItemRunner {
     return std::nullopt;
   }
 
-  /// The tests of a suite that passed before the deadline give the exit code 0.
+  /// Returns an empty path if the item needs a new run.
+  fs::path run_to_resume(const std::string& item) const {
+    const std::vector<NightRun> runs = runs_in(dir_ / item);
+    return !runs.empty() && may_be_resumable(runs.back().dir) ? runs.back().dir : fs::path();
+  }
+
+  /// The exit code of a suite is only about the tests that ended before the deadline. The report takes their
+  /// failures from the run, also for an interrupted item.
   bool was_cut_off(const std::string& item) const {
     if (!kind_.has_runs || kind_.state_file != nullptr) return false;
     const std::vector<NightRun> runs = runs_in(dir_ / item);
-    return !runs.empty() && std::ranges::any_of(runs.back().run.cases, is_skipped_for_budget);
+    if (runs.empty() || !runs.back().run.unmet.empty()) return false;
+    const RunResult& run = runs.back().run;
+    return std::ranges::any_of(run.cases, is_skipped_for_budget) ||
+           (!run.unfinished.empty() && !night_.children.has_time());
   }
 
   std::optional<std::string> error_of_last_run(const std::string& item) const {
@@ -78,7 +91,8 @@ class ItemRunner {
     if (ended.code == 0 && kind_.exits_with_0_despite_findings)
       if (const std::vector<std::string> findings = kind_.findings(dir_ / item); !findings.empty())
         return {.item = item, .result = "fail", .reason = findings.front(), .findings = findings};
-    if (ended.code == 0) return {item, was_cut_off(item) ? "interrupted" : "pass"};
+    if ((ended.code == 0 || ended.code == 1) && was_cut_off(item)) return {item, "interrupted"};
+    if (ended.code == 0) return {item, "pass"};
     if (!night_.children.has_time() && !(kind_.has_runs && ended.code == 1)) return {item, "interrupted"};
     const std::string log = read_file_or_empty(log_of(item));
     // The tests of o2lab may call make, which exits with 2 for any failure.

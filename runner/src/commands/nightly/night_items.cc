@@ -22,6 +22,8 @@ namespace o2lab {
 
 namespace {
 
+constexpr const char* kNotResumableFile = "not-resumable";
+
 std::vector<std::string> only_matching(std::vector<std::string> items,
                                        const std::vector<std::string>& patterns) {
   if (!patterns.empty())
@@ -59,6 +61,23 @@ std::vector<NightRun> runs_in(const fs::path& results) {
   std::ranges::stable_sort(out, {},
                            [](const NightRun& one) { return to_ns(one.run.started) + one.run.wall_offset; });
   return out;
+}
+
+ChildCommand resume_command(Night& night, const Configuration& row, const fs::path& run_dir) {
+  std::vector<std::string> arguments{"run", "--resume", run_dir};
+  if (const auto own = std::ranges::find(row.options, "--budget"); row.options.end() - own > 1)
+    arguments.insert(arguments.end(), own, own + 2);
+  return night.o2lab_with_budget(row, night.root_of(row), arguments);
+}
+
+bool mark_if_not_resumable(const fs::path& run_dir, const ChildResult& result) {
+  if (result.code != 2 || !result.has_fatal_error) return false;
+  write_lines(run_dir / kNotResumableFile, {result.error});
+  return true;
+}
+
+bool may_be_resumable(const fs::path& run_dir) {
+  return !fs::exists(run_dir / kNotResumableFile);
 }
 
 std::vector<NightRun> runs_of(const Night& night, const Configuration& row) {

@@ -30,6 +30,11 @@ struct NightRun {
 };
 /// Reads the runs in a results directory, oldest first.
 std::vector<NightRun> runs_in(const fs::path& results);
+ChildCommand resume_command(Night& night, const Configuration& row, const fs::path& run_dir);
+/// Returns whether resume_command() has refused the run, for example because its kernel has changed.
+/// may_be_resumable() is false from then on.
+bool mark_if_not_resumable(const fs::path& run_dir, const ChildResult& result);
+bool may_be_resumable(const fs::path& run_dir);
 /// Returns the runs of all shards of a configuration, without reruns.
 std::vector<NightRun> runs_of(const Night& night, const Configuration& row);
 /// Returns the results of one shard's directory, or of all shards, oldest first.

@@ -25,6 +25,16 @@ using ItemNames = std::vector<std::string>;
 constexpr const char* kPlantedScript = "runner/tests/nodes/planted_test.sh";
 constexpr const char* kExamplesScript = "runner/tests/nodes/docs_examples.sh";
 
+bool has_option(const std::vector<std::string>& options, const std::string& name) {
+  return std::ranges::any_of(
+      options, [&](const std::string& word) { return word == name || word.starts_with(name + "="); });
+}
+
+void add_default_option(std::vector<std::string>& options, const std::string& name,
+                        const std::string& value) {
+  if (!has_option(options, name)) options.insert(options.end(), {name, value});
+}
+
 std::vector<std::string> output_lines_of(Night& night, const Configuration& row,
                                          std::vector<std::string> argv) {
   const TemporaryDir dir(cache_dir() / "nightly");
@@ -60,8 +70,7 @@ ItemNames list_cost_items(Night& night, const Configuration& row) {
 ItemCommand cost_command(Night& night, const Configuration& row, const std::string& item,
                          const fs::path& results) {
   std::vector<std::string> options = row.options;
-  if (std::ranges::count(options, "--against") == 0)
-    options.insert(options.end(), {"--against", KernelRef(row.kernel()).base().name() + "@none"});
+  add_default_option(options, "--against", KernelRef(row.kernel()).base().name() + "@none");
   return {
       night.o2lab(row, night.root_of(row),
                   concatenated({{"run", item, "--kernel", row.kernel(), "--results", results}, options}))};
@@ -85,8 +94,7 @@ ItemCommand bug_command(Night& night, const Configuration& row, const std::strin
                         const fs::path& results) {
   std::vector<std::string> options = row.options;
   // Each bug would leave a bundle of more than 100 MB, although its record reproduces it.
-  if (std::ranges::none_of(options, [](const std::string& word) { return word.starts_with("--bundles"); }))
-    options.insert(options.end(), {"--bundles", "0"});
+  add_default_option(options, "--bundles", "0");
   return {night.o2lab(row, night.root_of(row),
                       concatenated({{"repro", item, "--both"}, options, {"--results", results}}))};
 }
@@ -191,14 +199,9 @@ ItemCommand suite_command(Night& night, const Configuration& row, const std::str
       options.erase(at, at + 2);
     options.insert(options.end(), {"-g", "quick", "-r"});
   }
-  if (item == "xfstests" && std::ranges::count(options, "--jobs") == 0)
-    options.insert(options.end(), {"--jobs", night.options.jobs});
+  if (item == "xfstests") add_default_option(options, "--jobs", night.options.jobs);
   options = concatenated({options, night.options.run_arguments});
-  const auto has_option = [&](const char* name) {
-    return std::ranges::any_of(options, [&](const std::string& word) { return word.starts_with(name); });
-  };
-  if (has_option("--expected") && !has_option("--known-bugs"))
-    options.insert(options.end(), {"--known-bugs", "excuse"});
+  if (has_option(options, "--expected")) add_default_option(options, "--known-bugs", "excuse");
   add_expected_file_of_suite(options, item, results.parent_path() / (item + "-expected.toml"));
   ItemCommand out{night.o2lab_with_budget(row, night.root_of(row),
                                           concatenated({{"run", "--kernel", row.kernel()},
@@ -206,6 +209,7 @@ ItemCommand suite_command(Night& night, const Configuration& row, const std::str
                                                         {"--results", results},
                                                         arguments_of_suite(item, suite)}))};
   if (item == "fsx") out.command.env["XFSTESTS"] = suite;
+  out.is_resumable = item == "xfstests";
   return out;
 }
 

@@ -15,6 +15,7 @@ inline constexpr const char* kFailsInAnotherWay = "the case fails in another way
 struct ItemCommand {
   ChildCommand command = {};
   std::string skip_reason = {};  ///< if it is not empty, nothing runs
+  bool is_resumable = false;     ///< `o2lab run --resume` continues an earlier attempt of the same night
 };
 
 struct ItemKind {
