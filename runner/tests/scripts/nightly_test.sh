@@ -169,7 +169,14 @@ echo 'one | suites | stock | | xfstests -g replayed' >"$tmp/suites-table"
 echo timeout >"$fake/A.Test"
 SUITES=$tmp/suites nightly 'a failure before the end of the budget is reported' 1 '^one: A.Test: new: ' --dir "$tmp/cut-nights" --table "$tmp/suites-table"
 check 'that failure does not finish xfstests' grep -q '^one: xfstests: interrupted' "$tmp/out"
+echo error >"$fake/A.Test"
+SUITES=$tmp/suites "${launcher[@]}" --dir "$tmp/error-nights" --table "$tmp/suites-table" >"$tmp/out" 2>&1 || true
+check 'the end of the budget hides no error' grep -q '^one: xfstests: no verdict: A.Test' "$tmp/out"
 rm "$fake/A.Test"
+echo 'main | cases | stock | |' | cat - "$tmp/suites-table" >"$tmp/two-rows"
+SUITES=$tmp/suites nightly 'a second row may be incomplete' 0 'nothing new' --dir "$tmp/rotation" --table "$tmp/two-rows" A.Three xfstests
+SUITES=$tmp/suites nightly '--require-all fails for an incomplete row' 1 '^one: 1 of 1 items have no verdict' \
+  --dir "$tmp/required" --table "$tmp/two-rows" --require-all A.Three xfstests
 xfstests_night=(--dir "$tmp/resumed-nights" --table "$tmp/suites-table")
 SUITES=$tmp/suites nightly 'the budget interrupts xfstests' 4 '^one: xfstests: interrupted' "${xfstests_night[@]}"
 touch "$fake/refuse-resume"

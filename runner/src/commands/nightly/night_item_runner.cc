@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "commands/nightly/night_item_runner.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "base/strings.h"
@@ -91,7 +93,10 @@ class ItemRunner {
     if (ended.code == 0 && kind_.exits_with_0_despite_findings)
       if (const std::vector<std::string> findings = kind_.findings(dir_ / item); !findings.empty())
         return {.item = item, .result = "fail", .reason = findings.front(), .findings = findings};
-    if ((ended.code == 0 || ended.code == 1) && was_cut_off(item)) return {item, "interrupted"};
+    if ((ended.code == 0 || ended.code == 1) && was_cut_off(item)) {
+      const std::optional<std::string> error = error_of_last_run(item);
+      return {item, error ? "error" : "interrupted", error.value_or("")};
+    }
     if (ended.code == 0) return {item, "pass"};
     if (!night_.children.has_time() && !(kind_.has_runs && ended.code == 1)) return {item, "interrupted"};
     const std::string log = read_file_or_empty(log_of(item));

@@ -159,7 +159,7 @@ void plan_items(const Night& night, const ListedItems& listed) {
     }
     const std::vector<std::string> items = planned_items(night, row);
     // The report does not know the patterns, so the items that must get a verdict are stored.
-    if (row.is_main || !night.base().empty())
+    if (row.is_main || night.options.requires_all_rows || !night.base().empty())
       write_lines(dir / "required", concatenated({lines_of_file(dir / "required"), items}));
     for (const std::string& item : items) {
       planned.emplace_back(&row, item);

@@ -96,6 +96,8 @@ std::optional<NightOptions> parse_night_options(Args& args) {
   add("-j,--jobs", "N|auto", "JOBS", out.jobs, "auto", "Number of parallel labs");
   add("--fail-on", "new|continuing|any", "FAIL_ON", out.fail_on, "new",
       "Exit with 1 for new findings, also while they continue, or also for flaky cases");
+  args.add_flag("--require-all", out.requires_all_rows,
+                "Exit with 1 if any configuration is incomplete, not only the main one");
   add("--notify", "COMMAND", "NOTIFY", out.notify, "",
       "Shell command that gets the report on its standard input, and O2LAB_HEADLINE, O2LAB_EXIT_CODE and O2LAB_REPORT in its environment");
   add("--dir", "DIR", "NIGHTS", dir, "",
