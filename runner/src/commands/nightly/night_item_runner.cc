@@ -73,7 +73,9 @@ class ItemRunner {
   /// The exit code of a suite is only about the tests that ended before the deadline. The report takes their
   /// failures from the run, also for an interrupted item.
   bool was_cut_off(const std::string& item) const {
-    if (!kind_.has_runs || kind_.state_file != nullptr) return false;
+    if (!kind_.has_runs) return false;
+    // The next night continues a sweep, so a part of it is normally enough.
+    if (kind_.state_file != nullptr) return night_.options.requires_all_rows && !night_.children.has_time();
     const std::vector<NightRun> runs = runs_in(dir_ / item);
     if (runs.empty() || !runs.back().run.unmet.empty()) return false;
     const RunResult& run = runs.back().run;
