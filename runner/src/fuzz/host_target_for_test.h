@@ -75,6 +75,8 @@ class HostFuzzTarget : public FuzzTarget {
       if (one.kind == Op::begin && results.back().error != 0)
         fail(ErrorKind::infra, "cannot create a directory in {}", root_.path().native());
       if (one.kind == Op::end && one.argument != 0) results.back().values = {has_space ? 100 : 0};
+      // ext4 returns ENOMEM for a stale handle while any process creates a file with that inode number.
+      if (one.kind == Op::open_handle && results.back().error == ENOMEM) results.back().error = ESTALE;
       if (tamper) tamper(one, results.back());
     }
     return {};
