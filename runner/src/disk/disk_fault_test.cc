@@ -191,8 +191,10 @@ TEST_F(FaultyPath, RateLimitDelaysRequests) {
   EXPECT_TRUE(io({"aio_write -P 7 1M 16k", "aio_write -P 7 2M 16k", "aio_flush"}));
   const std::vector<DiskRequest> two = writes();
   ASSERT_EQ(two.size(), 2U);
-  EXPECT_GE(*two[0].finished - two[0].at, 250ms);
-  EXPECT_GE(*two[1].finished - two[0].at, 500ms);
+  // The requests have their own threads, so either one may reach the limiter first.
+  const TimePoint start = std::min(two[0].at, two[1].at);
+  EXPECT_GE(std::min(*two[0].finished, *two[1].finished) - start, 250ms);
+  EXPECT_GE(std::max(*two[0].finished, *two[1].finished) - start, 500ms);
 }
 
 TEST_F(FaultyPath, ASmallWriteIsRecordedWithItsContentEvenWhenItFails) {

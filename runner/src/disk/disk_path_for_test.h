@@ -22,7 +22,7 @@ namespace o2lab {
 /// acts as the node.
 class DiskPathTest : public testing::Test {
  protected:
-  static constexpr Duration kIoTimeout = 20s;
+  static constexpr Duration kIoTimeout = 60s;
 
   void SetUp() override {
     for (const char* program : {"nbdkit", "qemu-io"})

@@ -30,7 +30,10 @@ class TwoNodes : public testing::Test {
   static std::string numbered(int i) { return frame_of(mac_of(2), mac_of(1), fmt::format("{:03}", i)); }
   /// Sends `frames` numbered frames; returns the numbers that arrived, in the order of arrival.
   std::vector<int> send_and_receive(int frames, const std::string& last = "end") {
-    for (int i = 0; i < frames; ++i) one_.send(numbered(i));
+    // A pause between two frames would release a frame that is held for reordering.
+    std::string bytes;
+    for (int i = 0; i < frames; ++i) bytes += FakeQemu::with_length(numbered(i));
+    one_.send_bytes(bytes);
     switch_done(frames);
     switch_.set_policy(1, 2, {});
     one_.send(frame_of(mac_of(2), mac_of(1), last));

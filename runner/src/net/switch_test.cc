@@ -244,29 +244,12 @@ TEST_F(ThreeNodes, UnknownNodesAreInputErrors) {
 TEST_F(ThreeNodes, PassesAHundredThousandFramesWithoutLossAndInOrder) {
   introduce();
   constexpr uint32_t kFrames = 100'000;
-  constexpr uint32_t kWindow = 48;
-  std::atomic<uint32_t> received = 0;
-  std::atomic<bool> in_order = true;
-  std::thread receiver([&] {
-    for (uint32_t i = 0; i < kFrames; ++i) {
-      const std::string frame = two_.receive();
-      if (frame.empty()) return;
-      if (u32_at(frame, kEthernetHeaderBytes) != i) in_order = false;
-      received = i + 1;
-      received.notify_one();
-    }
-  });
-  const Deadline deadline = Deadline::in(60s);
-  for (uint32_t i = 0; i < kFrames && !deadline.passed(); ++i) {
-    for (uint32_t done = received; i - done >= kWindow && !deadline.passed(); done = received)
-      std::this_thread::yield();
-    std::string number(sizeof i, '\0');
-    std::memcpy(number.data(), &i, sizeof i);
-    one_.send(frame_of(mac_of(2), mac_of(1), number + std::string(200, 'p')));
+  constexpr uint32_t kWindow = 40;
+  const auto numbered = [](uint32_t i) { return frame_of(mac_of(2), mac_of(1), fmt::format("{:204}", i)); };
+  for (uint32_t first = 0; first < kFrames; first += kWindow) {
+    for (uint32_t i = first; i < first + kWindow; ++i) one_.send(numbered(i));
+    for (uint32_t i = first; i < first + kWindow; ++i) ASSERT_EQ(two_.receive(), numbered(i));
   }
-  receiver.join();
-  EXPECT_EQ(received, kFrames);
-  EXPECT_TRUE(in_order);
   EXPECT_EQ(switch_.pair_stats(1, 2).dropped_other, 0U);
 }
 
