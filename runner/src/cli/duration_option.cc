@@ -46,6 +46,17 @@ std::optional<Duration> parse_budget(const std::string& text) {
   return budget;
 }
 
+std::optional<std::string> take_budget_argument(std::vector<std::string>& args) {
+  for (auto at = args.begin(); at != args.end() && *at != "--"; ++at) {
+    const bool has_separate_value = *at == "--budget" && at + 1 != args.end();
+    if (!has_separate_value && !at->starts_with("--budget=")) continue;
+    std::string value = has_separate_value ? at[1] : at->substr(at->find('=') + 1);
+    args.erase(at, at + (has_separate_value ? 2 : 1));
+    return value;
+  }
+  return std::nullopt;
+}
+
 Args::Option add_duration_option(Args& args, const char* name, std::optional<Duration>& out,
                                  const char* help) {
   return args

@@ -12,6 +12,9 @@ namespace o2lab {
 /// Parses "6h", "1h30m" or "45s". Returns nothing for "none". Throws ErrorKind::input for any other text.
 std::optional<Duration> parse_budget(const std::string& text);
 
+/// Removes --budget from a command line and returns its value.
+std::optional<std::string> take_budget_argument(std::vector<std::string>& args);
+
 /// Declares an option for a time such as 50ms, 10s, 2min or -1h.
 Args::Option add_duration_option(Args& args, const char* name, std::optional<Duration>& out,
                                  const char* help);

@@ -165,7 +165,7 @@ printf '%s\n' 'all | suites | stock | | --topology two-node' 'one | suites | sto
 SUITES=$tmp/suites "${launcher[@]}" --dir "$tmp/xfstests-nights" --table "$tmp/suites-table" xfstests >"$tmp/out" 2>&1 || true
 check 'xfstests runs the quick group, without the topology' grep -qE '^all: xfstests: fail: .* stock -g quick -r --jobs auto ' "$tmp/out"
 check 'a row can choose the tests of xfstests' grep -qE '^one: xfstests: fail: .* stock -g log --jobs auto ' "$tmp/out"
-echo 'one | suites | stock | | xfstests -g replayed' >"$tmp/suites-table"
+echo 'one | suites | stock | | xfstests -g replayed --budget=9m' >"$tmp/suites-table"
 echo timeout >"$fake/A.Test"
 SUITES=$tmp/suites nightly 'a failure before the end of the budget is reported' 1 '^one: A.Test: new: ' --dir "$tmp/cut-nights" --table "$tmp/suites-table"
 check 'that failure does not finish xfstests' grep -q '^one: xfstests: interrupted' "$tmp/out"
@@ -185,6 +185,7 @@ check 'xfstests then starts again' test "$(<"$fake/ran")" = one:A.Test
 rm "$fake"/{refuse-resume,A.Suite}
 SUITES=$tmp/suites nightly 'a resumed night finishes xfstests' 0 '^one: xfstests: pass' resume "${xfstests_night[@]}"
 check 'its finished tests do not run again' test "$(<"$fake/ran")" = one:A.Suite
+check 'the resumed run has the budget of its row' test "$(<"$fake/budget")" = 9m
 
 echo 'costs | costs | stock | |' >"$tmp/table"
 echo '{"costs": [{"grown": true, "accepted": true}]}' >"$fake/costs"
@@ -203,6 +204,9 @@ echo check >"$fake/A.Point2"
 nightly 'a sweep continues in the next night' 1 '^sweep: A.Point2: new: ' --keep 1
 echo error >"$fake/A.Point3"
 nightly 'the error of a point is named' 4 'no verdict: A.Point3: ' --keep 1
+echo slow >"$fake/all-sweep"
+nightly '--require-all fails for a sweep that the budget ends' 4 '^sweep: sweep: interrupted' --dir "$tmp/cut-sweep" --require-all --budget 15s
+rm "$fake/all-sweep"
 
 # The culprit is on a merged branch that is older than the first fetch.
 echo 'main | cases | KERNEL | |' >"$tmp/table"

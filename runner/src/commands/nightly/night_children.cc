@@ -215,11 +215,9 @@ ChildCommand NightChildren::with_budget_and_priority(ChildCommand command) const
       const int64_t seconds = std::max<int64_t>((*deadline - HostClock::now()) / 1s, 0) + 1;
       budget = fmt::format("{}h{}s", seconds / 3600, seconds % 3600);
     }
-    if (const auto own = std::ranges::find(argv, "--budget"); argv.end() - own > 1) {
-      if (parse_budget(own[1]).value_or(Duration::max()) < parse_budget(budget).value_or(Duration::max()))
-        budget = own[1];
-      argv.erase(own, own + 2);
-    }
+    while (const std::optional<std::string> own = take_budget_argument(argv))
+      if (parse_budget(*own).value_or(Duration::max()) < parse_budget(budget).value_or(Duration::max()))
+        budget = *own;
     argv.insert(argv.begin() + 2, {"--budget", budget});
   }
   if (has_low_priority) argv.insert(argv.begin(), "nice");

@@ -64,10 +64,15 @@ class ItemRunner {
     return std::nullopt;
   }
 
+  std::optional<NightRun> last_run_of(const std::string& item) const {
+    std::vector<NightRun> runs = runs_in(dir_ / item);
+    return runs.empty() ? std::nullopt : std::optional(std::move(runs.back()));
+  }
+
   /// Returns an empty path if the item needs a new run.
   fs::path run_to_resume(const std::string& item) const {
-    const std::vector<NightRun> runs = runs_in(dir_ / item);
-    return !runs.empty() && may_be_resumable(runs.back().dir) ? runs.back().dir : fs::path();
+    const std::optional<NightRun> last = last_run_of(item);
+    return last && may_be_resumable(last->dir) ? last->dir : fs::path();
   }
 
   /// The exit code of a suite is only about the tests that ended before the deadline. The report takes their
@@ -76,16 +81,16 @@ class ItemRunner {
     if (!kind_.has_runs) return false;
     // The next night continues a sweep, so a part of it is normally enough.
     if (kind_.state_file != nullptr) return night_.options.requires_all_rows && !night_.children.has_time();
-    const std::vector<NightRun> runs = runs_in(dir_ / item);
-    if (runs.empty() || !runs.back().run.unmet.empty()) return false;
-    const RunResult& run = runs.back().run;
+    const std::optional<NightRun> last = last_run_of(item);
+    if (!last || !last->run.unmet.empty()) return false;
+    const RunResult& run = last->run;
     return std::ranges::any_of(run.cases, is_skipped_for_budget) ||
            (!run.unfinished.empty() && !night_.children.has_time());
   }
 
   std::optional<std::string> error_of_last_run(const std::string& item) const {
-    if (const std::vector<NightRun> runs = runs_in(dir_ / item); !runs.empty())
-      for (const CaseResult& one : runs.back().run.cases)
+    if (const std::optional<NightRun> last = last_run_of(item))
+      for (const CaseResult& one : last->run.cases)
         if (one.verdict == Verdict::error)
           return to_truncated_line(one.full_name() + ": " + first_line(one.reason()));
     return std::nullopt;

@@ -12,6 +12,7 @@
 #include "base/paths.h"
 #include "base/strings.h"
 #include "base/valid_text.h"
+#include "cli/duration_option.h"
 #include "commands/nightly/balance.h"
 #include "commands/nightly/night_matrix.h"
 #include "judge/headline.h"
@@ -65,8 +66,9 @@ std::vector<NightRun> runs_in(const fs::path& results) {
 
 ChildCommand resume_command(Night& night, const Configuration& row, const fs::path& run_dir) {
   std::vector<std::string> arguments{"run", "--resume", run_dir};
-  if (const auto own = std::ranges::find(row.options, "--budget"); row.options.end() - own > 1)
-    arguments.insert(arguments.end(), own, own + 2);
+  std::vector<std::string> options = concatenated({row.options, night.options.run_arguments});
+  while (const std::optional<std::string> budget = take_budget_argument(options))
+    arguments.insert(arguments.end(), {"--budget", *budget});
   return night.o2lab_with_budget(row, night.root_of(row), arguments);
 }
 

@@ -22,17 +22,6 @@ void add_budget_option(Args& args, RunArguments& options) {
       .excludes(args.declared_option("--against"));
 }
 
-std::optional<std::string> take_budget_argument(std::vector<std::string>& args) {
-  for (auto at = args.begin(); at != args.end() && *at != "--"; ++at) {
-    const bool has_separate_value = *at == "--budget" && at + 1 != args.end();
-    if (!has_separate_value && !at->starts_with("--budget=")) continue;
-    std::string value = has_separate_value ? at[1] : at->substr(at->find('=') + 1);
-    args.erase(at, at + (has_separate_value ? 2 : 1));
-    return value;
-  }
-  return std::nullopt;
-}
-
 Rounds::Cases in_order_of_patterns(Rounds::Cases cases, const std::vector<std::string>& patterns) {
   std::map<const RegisteredCase*, ptrdiff_t> positions;
   for (const RegisteredCase* one : cases) {

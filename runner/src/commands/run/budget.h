@@ -2,7 +2,6 @@
 // The option `o2lab run --budget`, which limits the real time of a run.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -14,9 +13,6 @@ namespace o2lab {
 
 /// Declares --budget. The time counts from the parsing of the command line.
 void add_budget_option(Args& args, RunArguments& options);
-
-/// Removes --budget from a command line and returns its value.
-std::optional<std::string> take_budget_argument(std::vector<std::string>& args);
 
 /// Sorts the cases by the first pattern that matches each of them.
 Rounds::Cases in_order_of_patterns(Rounds::Cases cases, const std::vector<std::string>& patterns);
