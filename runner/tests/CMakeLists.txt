@@ -85,6 +85,8 @@ o2lab_test(cases-under-pacemaker nodes 1500 ${RUN_ALL} FailoverStack.HungIsFence
 # On a new machine, kernel-scripts skips this test, because no kernel source has been downloaded yet.
 o2lab_test(patches-apply nodes 900 kernel-config/test.sh "applies_to_every_version|real_postings")
 o2lab_test(robustness nodes 2000 runner/tests/nodes/robust_test.sh)
+# These two share the host: one uses a single CPU, and the other often waits.
+set_tests_properties(patches-apply robustness PROPERTIES RUN_SERIAL OFF)
 o2lab_test(releases-on-nodes nodes 900 env O2LAB_MINIMAL=yes runner/tests/scripts/promises_test.sh
            --kernel stock Heartbeat.RegionOnDiskNamesTheMountedNodes AFTER compile-releases)
 

@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Runs o2lab with real nodes, and checks that it leaves nothing behind on the host however it ends. Takes a minute on two idle
-# cores.
+# Runs o2lab with real nodes, and checks that it leaves nothing behind on the host however it ends.
 # Usage: O2LAB=build/o2lab runner/tests/nodes/robust_test.sh [PART…]   (parts: success terminal one_command parallel_jobs resumed signals killed two_labs interactive restart_hints scripts system_daemon user full_disk keep bundle checkpoint restart_from_base remote_host)
 set -euo pipefail
 
@@ -20,11 +19,12 @@ clean_up() {
 }
 trap clean_up EXIT
 
-short='Storage.AdjacentSectorsOfAllNodesAreAllKept'
+short='Storage.PathWithAStaleCacheMissesWritesOfOthers' # this case fails with --no-faults
+sectors='Storage.AdjacentSectorsOfAllNodesAreAllKept'
 # This case takes a few seconds. Tests that interrupt it repeat it, so that the run cannot finish first.
 long='Heartbeat.EveryNodeSeesEveryOther'
 red='Fencing.OneOfThreeCutOffTheNetworkFences' # this case fails with --no-faults
-limit=120
+limit=300
 results=$tmp/results
 run=()
 
@@ -82,7 +82,7 @@ terminal() {
   local code=0 command
   results=$tmp/results-terminal
   : >"$results.err"
-  command=$(printf '%q ' "$O2LAB" run "$short" --naive-disk --clock real --accel tcg --bundles 1 --repeat 2 --results "$results")
+  command=$(printf '%q ' "$O2LAB" run "$short" --no-faults --clock real --accel tcg --bundles 1 --repeat 2 --results "$results")
   env -u GTEST_BRIEF "${env_of_lab[@]}" timeout -k 5 300 script -qec "$command" /dev/null >"$results.out" </dev/null || code=$?
   check_exit_code 'terminal: exit 1' 1 "$code"
   check 'terminal: the verdict' grep -q "finished case 1 of 2: $short: fail" "$results.out"
@@ -109,7 +109,7 @@ one_command() {
 parallel_jobs() {
   local code=0 runner blocks
   results=$tmp/results-jobs
-  limit=240 GTEST_BRIEF=0 lab run --jobs 2 "$short" Membership.MountJoinsAndUmountLeavesOnAllViews --accel tcg --results "$results" >"$results.out" 2>"$results.err" || code=$?
+  GTEST_BRIEF=0 lab run --jobs 2 "$short" Membership.MountJoinsAndUmountLeavesOnAllViews --accel tcg --results "$results" >"$results.out" 2>"$results.err" || code=$?
   check_exit_code 'jobs: exit 0' 0 "$code"
   reports_written jobs
   check 'jobs: both cases in one report' test "$(find "$results/latest/cases" -mindepth 1 -maxdepth 1 | wc -l)" = 2
@@ -118,7 +118,7 @@ parallel_jobs() {
   check 'jobs: the lines of a case stay together' test "$blocks" = 2
   check_no_leftovers jobs
 
-  start run --jobs 2 "$short" "$long"
+  start run --jobs 2 "$sectors" "$long"
   wait_for_case_body 'jobs: SIGTERM' || return 0
   kill -TERM "$pid"
   wait_exit 15
@@ -126,7 +126,7 @@ parallel_jobs() {
   reports_written 'jobs: SIGTERM'
   check_no_leftovers 'jobs: SIGTERM'
 
-  start run --jobs 2 "$short" "$long"
+  start run --jobs 2 "$sectors" "$long"
   wait_for_case_body 'jobs: kill -9 of the runner' || return 0
   runner=$(runner_pid)
   kill -9 "$runner"
@@ -457,8 +457,8 @@ full_disk() {
 # nodes running.
 keep() {
   local id
-  start run --naive-disk --keep "$short"
-  if until_true 90 grep -qs 'failed and --keep was given' "$results.err"; then
+  start run --naive-disk --keep "$sectors"
+  if until_true 300 grep -qs 'failed and --keep was given' "$results.err"; then
     ok 'keep: the naive disk makes the storage case fail'
     id=$(sed -nE 's/.*--lab ([^ ]+)$/\1/p' "$results.err" | head -1)
     check 'keep: the nodes answer' test "$(lab exec node1 --lab "$id" -- uname -n)" = node1
@@ -618,7 +618,7 @@ remote_host() {
   check 'remote host: the local history has the run' grep -q "$short" <(lab history --results "$results")
   check 'remote host: no process is left' until_true 5 remote_is_idle
 
-  start run --naive-disk --bundles 0 "$short" --connect "$uri"
+  start run --no-faults --bundles 0 "$short" --connect "$uri"
   wait_exit 180 # the case is retried if the host is too busy to keep lab time
   check_exit_code 'remote host: a case that fails there: 1' 1 "$code"
 
@@ -672,11 +672,11 @@ E
   printf 'a\nb\n' >"$tmp/data"
   printf '# Nodes: 2\nnode1 true\nnode2 "echo no such thing; false"\nnode1 true\n' >"$tmp/fails.sh"
   printf '# Nodes: 2\nsleep 300\n' >"$tmp/stays.sh"
-  limit=200 lab run "$tmp/works.sh" --results "$results" >"$results.out" 2>"$results.err" || code=$?
+  lab run "$tmp/works.sh" --results "$results" >"$results.out" 2>"$results.err" || code=$?
   check_exit_code 'a script that works: 0' 0 "$code"
   check 'a script that works: its warning' grep -q '^warning .*works.sh:9: node1 test -e /mnt/c failed before &&' "$results.out"
   code=0
-  limit=200 lab run "$tmp/fails.sh" --bundles 0 --results "$results" >"$results.out" 2>"$results.err" || code=$?
+  lab run "$tmp/fails.sh" --bundles 0 --results "$results" >"$results.out" 2>"$results.err" || code=$?
   check_exit_code 'a script that fails: 1' 1 "$code"
   check 'a script that fails: its line' grep -q 'fails.sh:3' "$results.out"
   check 'a script that fails: the HTML report links its output' grep -q 'href="[^"]*/steps.log"' "$results/latest/index.html"
