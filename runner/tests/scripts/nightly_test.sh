@@ -204,9 +204,12 @@ echo check >"$fake/A.Point2"
 nightly 'a sweep continues in the next night' 1 '^sweep: A.Point2: new: ' --keep 1
 echo error >"$fake/A.Point3"
 nightly 'the error of a point is named' 4 'no verdict: A.Point3: ' --keep 1
-echo slow >"$fake/all-sweep"
-nightly '--require-all fails for a sweep that the budget ends' 4 '^sweep: sweep: interrupted' --dir "$tmp/cut-sweep" --require-all --budget 15s
-rm "$fake/all-sweep"
+rm "$fake"/A.Point?
+jq '.points[0].outcome = "not_run"' "$repository/runner/testdata/nightly/sweep.json" >"$fake/sweep.json"
+nightly '--require-all accepts no part of a sweep' 4 '^sweep: sweep: interrupted' --dir "$tmp/cut-sweep" --require-all
+nightly '--require-all holds for a resume' 4 '^sweep: sweep: interrupted' resume --dir "$tmp/cut-sweep"
+cp "$repository/runner/testdata/nightly/sweep.json" "$fake"
+nightly '--require-all accepts a whole sweep' 0 '^sweep: sweep: pass' resume --dir "$tmp/cut-sweep"
 
 # The culprit is on a merged branch that is older than the first fetch.
 echo 'main | cases | KERNEL | |' >"$tmp/table"

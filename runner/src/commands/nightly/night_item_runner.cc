@@ -10,6 +10,7 @@
 #include "commands/nightly/night_builds.h"
 #include "commands/nightly/night_items.h"
 #include "report/outcome.h"
+#include "sweep/sweep_state.h"
 
 namespace o2lab {
 
@@ -79,10 +80,12 @@ class ItemRunner {
   /// failures from the run, also for an interrupted item.
   bool was_cut_off(const std::string& item) const {
     if (!kind_.has_runs) return false;
-    // The next night continues a sweep, so a part of it is normally enough.
-    if (kind_.state_file != nullptr) return night_.options.requires_all_rows && !night_.children.has_time();
     const std::optional<NightRun> last = last_run_of(item);
     if (!last || !last->run.unmet.empty()) return false;
+    // The next night continues a sweep, so a part of it is normally enough.
+    if (kind_.state_file != nullptr)
+      return requires_all_rows(night_) && std::ranges::count(SweepState::load(last->dir).points,
+                                                             PointOutcome::not_run, &SweepPoint::outcome) > 0;
     const RunResult& run = last->run;
     return std::ranges::any_of(run.cases, is_skipped_for_budget) ||
            (!run.unfinished.empty() && !night_.children.has_time());

@@ -24,6 +24,7 @@ namespace o2lab {
 namespace {
 
 constexpr const char* kNotResumableFile = "not-resumable";
+constexpr const char* kRequireAllFile = "require-all";
 
 std::vector<std::string> only_matching(std::vector<std::string> items,
                                        const std::vector<std::string>& patterns) {
@@ -138,7 +139,12 @@ ListedItems list_items(Night& night) {
   return out;
 }
 
+bool requires_all_rows(const Night& night) {
+  return night.options.requires_all_rows || fs::exists(night.dir / kRequireAllFile);
+}
+
 void plan_items(const Night& night, const ListedItems& listed) {
+  if (night.options.requires_all_rows) write_lines(night.dir / kRequireAllFile, {});
   const NightMatrix matrix(night.options.dir);
   std::vector<std::pair<const Configuration*, std::string>> planned;
   std::vector<Duration> durations;
@@ -161,7 +167,7 @@ void plan_items(const Night& night, const ListedItems& listed) {
     }
     const std::vector<std::string> items = planned_items(night, row);
     // The report does not know the patterns, so the items that must get a verdict are stored.
-    if (row.is_main || night.options.requires_all_rows || !night.base().empty())
+    if (row.is_main || requires_all_rows(night) || !night.base().empty())
       write_lines(dir / "required", concatenated({lines_of_file(dir / "required"), items}));
     for (const std::string& item : items) {
       planned.emplace_back(&row, item);

@@ -35,6 +35,9 @@ ChildCommand resume_command(Night& night, const Configuration& row, const fs::pa
 /// may_be_resumable() is false from then on.
 bool mark_if_not_resumable(const fs::path& run_dir, const ChildResult& result);
 bool may_be_resumable(const fs::path& run_dir);
+
+/// --require-all also holds for the later commands of its night.
+bool requires_all_rows(const Night& night);
 /// Returns the runs of all shards of a configuration, without reruns.
 std::vector<NightRun> runs_of(const Night& night, const Configuration& row);
 /// Returns the results of one shard's directory, or of all shards, oldest first.
