@@ -204,6 +204,7 @@ echo check >"$fake/A.Point2"
 nightly 'a sweep continues in the next night' 1 '^sweep: A.Point2: new: ' --keep 1
 echo error >"$fake/A.Point3"
 nightly 'the error of a point is named' 4 'no verdict: A.Point3: ' --keep 1
+nightly '--require-all cannot be added later' 2 'was started without this option' resume --require-all
 rm "$fake"/A.Point?
 jq '.points[0].outcome = "not_run"' "$repository/runner/testdata/nightly/sweep.json" >"$fake/sweep.json"
 nightly '--require-all accepts no part of a sweep' 4 '^sweep: sweep: interrupted' --dir "$tmp/cut-sweep" --require-all

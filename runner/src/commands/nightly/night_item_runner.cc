@@ -16,6 +16,11 @@ namespace o2lab {
 
 namespace {
 
+bool is_whole_sweep(const fs::path& run_dir) {
+  const std::vector<SweepPoint> points = SweepState::load(run_dir).points;
+  return !points.empty() && std::ranges::count(points, PointOutcome::not_run, &SweepPoint::outcome) == 0;
+}
+
 class ItemRunner {
  public:
   ItemRunner(Night& night, const Configuration& row)
@@ -83,9 +88,7 @@ class ItemRunner {
     const std::optional<NightRun> last = last_run_of(item);
     if (!last || !last->run.unmet.empty()) return false;
     // The next night continues a sweep, so a part of it is normally enough.
-    if (kind_.state_file != nullptr)
-      return requires_all_rows(night_) && std::ranges::count(SweepState::load(last->dir).points,
-                                                             PointOutcome::not_run, &SweepPoint::outcome) > 0;
+    if (kind_.state_file != nullptr) return requires_all_rows(night_) && !is_whole_sweep(last->dir);
     const RunResult& run = last->run;
     return std::ranges::any_of(run.cases, is_skipped_for_budget) ||
            (!run.unfinished.empty() && !night_.children.has_time());

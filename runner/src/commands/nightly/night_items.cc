@@ -140,7 +140,7 @@ ListedItems list_items(Night& night) {
 }
 
 bool requires_all_rows(const Night& night) {
-  return night.options.requires_all_rows || fs::exists(night.dir / kRequireAllFile);
+  return fs::exists(night.dir / kRequireAllFile);
 }
 
 void plan_items(const Night& night, const ListedItems& listed) {

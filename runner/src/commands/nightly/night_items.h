@@ -36,7 +36,7 @@ ChildCommand resume_command(Night& night, const Configuration& row, const fs::pa
 bool mark_if_not_resumable(const fs::path& run_dir, const ChildResult& result);
 bool may_be_resumable(const fs::path& run_dir);
 
-/// --require-all also holds for the later commands of its night.
+/// Returns whether the night was planned with --require-all.
 bool requires_all_rows(const Night& night);
 /// Returns the runs of all shards of a configuration, without reruns.
 std::vector<NightRun> runs_of(const Night& night, const Configuration& row);

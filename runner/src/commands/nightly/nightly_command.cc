@@ -5,6 +5,7 @@
 #include "base/strings.h"
 #include "cli/command.h"
 #include "commands/nightly/kernel_tree.h"
+#include "commands/nightly/night_items.h"
 #include "commands/nightly/night_notifier.h"
 #include "commands/nightly/night_plan.h"
 #include "commands/nightly/night_scheduler.h"
@@ -51,6 +52,11 @@ class NightActions {
     if (night_.dir == options_.dir && !continues_builds && action != "resume")
       fail(ErrorKind::input, "{}: has a plan.json, so it is one night: use resume, or choose another --dir",
            options_.dir.native());
+    if (options_.requires_all_rows && (continues_builds || action == "resume") && !night_.dir.empty() &&
+        !requires_all_rows(night_))
+      fail(ErrorKind::input,
+           "--require-all: {} was started without this option: omit it, or start a new night",
+           night_.dir.native());
     if (!continues_builds || !night_.load_table()) night_.table = read_night_table(options_);
     const NightMatrix must_be_valid(options_.dir);
     const fs::path lock_file =
