@@ -186,6 +186,9 @@ rm "$fake"/{refuse-resume,A.Suite}
 SUITES=$tmp/suites nightly 'a resumed night finishes xfstests' 0 '^one: xfstests: pass' resume "${xfstests_night[@]}"
 check 'its finished tests do not run again' test "$(<"$fake/ran")" = one:A.Suite
 check 'the resumed run has the budget of its row' test "$(<"$fake/budget")" = 9m
+echo timeout >"$fake/A.Test"
+SUITES=$tmp/suites nightly 'a failed suite names its failed test' 1 '^one: xfstests: fail: A.Test: ' "${xfstests_night[@]}"
+rm "$fake/A.Test"
 
 echo 'costs | costs | stock | |' >"$tmp/table"
 echo '{"costs": [{"grown": true, "accepted": true}]}' >"$fake/costs"

@@ -94,10 +94,11 @@ class ItemRunner {
            (!run.unfinished.empty() && !night_.children.has_time());
   }
 
-  std::optional<std::string> error_of_last_run(const std::string& item) const {
+  /// Describes the first case of the item's last run that has this verdict, and has no excuse.
+  std::optional<std::string> reason_for(Verdict verdict, const std::string& item) const {
     if (const std::optional<NightRun> last = last_run_of(item))
       for (const CaseResult& one : last->run.cases)
-        if (one.verdict == Verdict::error)
+        if (one.verdict == verdict && !one.failed_as_expected())
           return to_truncated_line(one.full_name() + ": " + first_line(one.reason()));
     return std::nullopt;
   }
@@ -107,7 +108,7 @@ class ItemRunner {
       if (const std::vector<std::string> findings = kind_.findings(dir_ / item); !findings.empty())
         return {.item = item, .result = "fail", .reason = findings.front(), .findings = findings};
     if ((ended.code == 0 || ended.code == 1) && was_cut_off(item)) {
-      const std::optional<std::string> error = error_of_last_run(item);
+      const std::optional<std::string> error = reason_for(Verdict::error, item);
       return {item, error ? "error" : "interrupted", error.value_or("")};
     }
     if (ended.code == 0) return {item, "pass"};
@@ -120,7 +121,8 @@ class ItemRunner {
                    : ended.code == 77 ? "skip"
                                       : "error",
                    to_truncated_line(last_line(log))};
-    if (out.result == "error" && kind_.has_runs) out.reason = error_of_last_run(item).value_or(out.reason);
+    if (out.result != "skip" && kind_.has_runs)
+      out.reason = reason_for(has_failed ? Verdict::fail : Verdict::error, item).value_or(out.reason);
     if (!has_failed) return out;
     if (kind_.findings != nullptr) out.findings = kind_.findings(dir_ / item);
     for (const std::string& line : split_lines(log))
