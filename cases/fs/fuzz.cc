@@ -23,12 +23,14 @@ node1 dedupe s/d source=a offset=0 length=4096 from=0
 node1 clone-range s/d source=a offset=8192 length=4096 from=4096
 node1 copy-range s/d source=a offset=16384 length=4096 from=8192
 )");
-  if (avoid_known_bug(lab, "move-into-first-group"))
+  // A report would switch lockdep off for the random programs.
+  for (const KnownFuzzBug& known : known_fuzz_bugs_of(possible_bugs_of(lab)))
+    if ((known.bug == "clone-lockdep" && avoid_known_bug(lab, "clone-lockdep")) ||
+        (known.bug == "move-lockdep" && avoid_known_bug(lab, "move-lockdep")))
+      program = known.without_trigger(program);
+  if (program.contains(Op::move_extents) && avoid_known_bug(lab, "move-into-first-group"))
     *std::ranges::find(program.operations, Op::move_extents, &FuzzOperation::kind) = parse_fuzz_operation(
         "node1 move-extents a offset=0 length=16384 goal=133169152");  // the second group
-  if (avoid_known_bug(lab, "clone-lockdep"))
-    for (const KnownFuzzBug& known : known_fuzz_bugs_of(possible_bugs_of(lab)))
-      if (known.bug == "clone-lockdep") program = known.without_trigger(program);
   LabFuzzTarget target(lab);
   FuzzRunner runner(target);
   for (const FuzzFinding& finding : runner.run_on_new_volume(program, true))

@@ -22,8 +22,9 @@ std::string tolerated_bug(const std::string& report, const std::string& case_nam
 TEST(KnownLockdepReport, IsToleratedOnlyWithItsOwnLocksAndCallers) {
   for (const auto& [id, word] :
        {std::pair("umount-lock-cycle", "configfs_depend_item"), std::pair("mmap-lock-cycle", "sk_lock"),
-        std::pair("link-lockdep", "ocfs2_link"), std::pair("fiemap-lockdep", "ocfs2_fiemap"),
-        std::pair("aio-lockdep", "Write/Read"), std::pair("region-pin-lock-cycle", "configfs_depend_item")}) {
+        std::pair("link-lockdep", "ocfs2_link"), std::pair("move-lockdep", "global_bitmap"),
+        std::pair("fiemap-lockdep", "ocfs2_fiemap"), std::pair("aio-lockdep", "Write/Read"),
+        std::pair("region-pin-lock-cycle", "configfs_depend_item")}) {
     EXPECT_EQ(tolerated_bug(stored_report(id)), id);
     EXPECT_EQ(tolerated_bug(Pattern(word).replace_all(stored_report(id), "other")), "") << id;
   }
