@@ -85,6 +85,11 @@ bool is_silence_after_crash(const Finding& finding, const Finding& crash) {
          finding.at && crash.at && *finding.at >= *crash.at - 3s && *finding.at <= *crash.at + 10s;
 }
 
+bool is_lost_connection(const Finding& finding, int node) {
+  return finding.failure == FailureClass::kernel && finding.kind == FindingKind::check &&
+         finding.text.starts_with(fmt::format("node{} is gone", node));
+}
+
 }  // namespace
 
 std::string pattern_error(const std::string& pattern) {
@@ -166,6 +171,10 @@ std::vector<Finding> unexplained_findings(const std::vector<Symptom>& symptoms, 
           out.push_back(part);
     }
   }
+  // With panic_on_oops, the command that triggers a crash loses its connection.
+  for (const Finding& death : findings_of(result))
+    if (is_death_by_known_panic(death) && std::ranges::count(known_crashes, death.nodes, &Finding::nodes) > 0)
+      std::erase_if(out, [&](const Finding& one) { return is_lost_connection(one, death.nodes.front()); });
   nodes_with_symptom.clear();
   nodes_with_killed_task.clear();
   for (const Finding& finding : result.retried_findings)

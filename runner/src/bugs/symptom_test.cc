@@ -54,6 +54,23 @@ TEST(Symptom, AKnownReportCoversThePanicAndDeathOfItsNode) {
   EXPECT_FALSE(explains({"soft lockup", ""}, dies(2)));
 }
 
+TEST(Symptom, AKnownPanicCoversTheCommandThatItInterrupts) {
+  const auto explains_loss = [](const std::string& node, bool panics, ReportKind kind = ReportKind::oops) {
+    return explains({"in dlm_x", ""}, recorded("A.a", [&](CaseRecord& record) {
+                      record_report(record, kind, "report in dlm_x");
+                      record.fail(FailureClass::kernel, node + " is gone (command `cat dlm_state`)");
+                      if (panics)
+                        record.fail(
+                            FailureClass::kernel,
+                            {.text = "it died", .kind = FindingKind::death, .nodes = {1}, .seen = "panic"});
+                    }));
+  };
+  EXPECT_TRUE(explains_loss("node1", true));
+  EXPECT_FALSE(explains_loss("node2", true));
+  EXPECT_FALSE(explains_loss("node1", false));
+  EXPECT_FALSE(explains_loss("node1", true, ReportKind::warning));
+}
+
 TEST(Symptom, AKnownCrashCoversALockupOnTheSpinlockThatItLeftBehind) {
   const auto explains_lockup = [](ReportKind first, const std::string& function) {
     return explains({"in dlm_x", ""}, recorded("A.a", [&](CaseRecord& record) {
