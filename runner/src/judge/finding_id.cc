@@ -23,9 +23,10 @@ namespace {
 constexpr size_t kMaxRegexInputBytes = 2000;
 
 /// Replaces the values that differ between runs by placeholders: everything that mask_numbers() replaces, and
-/// also UUIDs, checksums, names from mktemp(1) and time units.
+/// also UUIDs, checksums, names from mktemp(1) and pjdfstest, and time units.
 std::string mask_run_specific_values(const std::string& line) {
-  static const Pattern names(R"(\b(?=[a-fA-F]*[0-9])[0-9a-fA-F]{8,}\b|\btmp\.[A-Za-z0-9]{6,}\b)");
+  static const Pattern names(
+      R"(\b(?=[a-fA-F]*[0-9])[0-9a-fA-F]{8,}\b|\btmp\.[A-Za-z0-9]{6,}\b|_[0-9a-f]{32}\b)");
   static const Pattern times(R"(# (?:s|ms|us)\b)");
   return times.replace_all(names.replace_all(mask_numbers(line.substr(0, kMaxRegexInputBytes)), "#"), "# s");
 }

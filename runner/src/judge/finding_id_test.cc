@@ -28,6 +28,15 @@ TEST(FindingId, IgnoresStepNodeAndNumbersOfAKernelReport) {
   EXPECT_NE(report("mount", 1, "hung task: cp in a"), report("mount", 1, "hung task: cp in b"));
 }
 
+TEST(FindingId, IgnoresTheRandomNamesOfPjdfstest) {
+  const auto failure = [](const std::string& name) {
+    return ids([&](CaseRecord& record) {
+      record.fail(FailureClass::expectation, "tried 'unlink pjdfstest_" + name + "', got EPERM");
+    });
+  };
+  EXPECT_EQ(failure("e2aa41e419f6dd884165fbfe1a0c12f0"), failure("0e614381c6a8828a1e3ed1afe3513076"));
+}
+
 TEST(FindingId, FailuresOfOneScriptLineDifferByOutput) {
   const auto line = [](int number, const char* seen) {
     return ids([&](CaseRecord& record) { record_script_failure(record, number, seen); });
