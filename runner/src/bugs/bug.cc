@@ -16,6 +16,7 @@
 #include "caseapi/case_spec.h"
 #include "kernel/kernel_ref.h"
 #include "storage/storage.h"
+#include "suite/test_result.h"
 
 namespace o2lab {
 
@@ -87,8 +88,10 @@ void check_bug_patches(const TomlReader& in, const char* key, const BugKernel& k
 }
 
 void check_case_patterns(const TomlReader& in, const char* key, const std::vector<std::string>& patterns) {
+  // The tests of external suites are known only when these run.
   for (const std::string& pattern : patterns)
     if (!pattern.starts_with(fmt::format("{}.", kXfstestsSuite)) &&
+        !pattern.starts_with(fmt::format("{}.", kExternalSuiteName)) &&
         std::ranges::none_of(all_cases(), [&](const RegisteredCase& one) {
           return wildcard_matches(pattern, one.full_name());
         }))

@@ -395,6 +395,14 @@ TEST(ExpectedFailures, ApplyToTestsOfAnExternalSuite) {
       << "the entry is to go";
   EXPECT_EQ(judged({"open/1", TestResult::Outcome::pass, "", "", {}}).outcome, TestResult::Outcome::pass);
   EXPECT_EQ(judged({"link/1", TestResult::Outcome::skip, "no MPI", "", {}}).text, "no MPI");
+
+  const TestResult excused = judged({"link/1", TestResult::Outcome::fail, "got EPERM", "", {}});
+  EXPECT_TRUE(excused_test_explains_exit({excused}, 1, "Result: FAIL"));
+  EXPECT_FALSE(excused_test_explains_exit({excused}, 1, "verify: wrong checksum"));
+  EXPECT_FALSE(excused_test_explains_exit({excused}, 139, "Result: FAIL"));
+  const TestResult todo = judged({"link/1", TestResult::Outcome::fail, "got EPERM", "TODO", {}});
+  EXPECT_FALSE(excused_test_explains_exit({todo}, 1, "Result: FAIL"))
+      << "the suite exits with 0 for its own known failures";
 }
 
 }  // namespace expected_failures_test

@@ -80,14 +80,20 @@ class SuiteCommand {
     if (!status_ && (status_ = process_->poll())) took_ = Clock::now() - begun_;
     return status_.has_value();
   }
-  TestReport report() const {
+  /// Reads the results, puts `prefix` before their names, and applies the known failures.
+  TestReport read_report(const CaseSpec& spec, const std::string& prefix) {
     const std::string fetch_error = fetch_written_files(node_, files_dir_);
     TestReport out = read_suite_results({output_, files_dir_, dir_});
     if (!fetch_error.empty())
       out.problems.push_back("the files that it has written are lost: " + fetch_error);
-    // `prove` names each test by the path that it was given. Strip the suite's directory.
-    for (TestResult& one : out.tests)
+    for (TestResult& one : out.tests) {
+      // `prove` names each test by the path that it was given. Strip the suite's directory.
       if (one.name.starts_with(dir_.native() + "/")) one.name.erase(0, dir_.native().size() + 1);
+      one.name.insert(0, prefix);
+      if (test_judge_callback())
+        apply_expected_failures_to_test(one, spec.suite, spec.name, test_judge_callback());
+    }
+    is_exit_excused_ = status_ && excused_test_explains_exit(out.tests, status_->code, last_line());
     return out;
   }
   /// Fails the case if the command timed out, or if it exited with an error although no test failed.
@@ -99,7 +105,7 @@ class SuiteCommand {
       record.fail(FailureClass::timeout,
                   fmt::format("{}: the command had not ended after {:.0f} s (--timeout); {}", node_.name(),
                               to_seconds(limit_), last_output));
-    else if (!tests_failed)
+    else if (!tests_failed && !is_exit_excused_)
       record.fail(FailureClass::expectation, fmt::format("{}: the command ended with {}; {}", node_.name(),
                                                          status_->text(), last_output));
   }
@@ -113,6 +119,7 @@ class SuiteCommand {
   std::optional<Process> process_;
   std::optional<ExitStatus> status_;
   Duration took_{};
+  bool is_exit_excused_ = false;
 };
 
 using Commands = std::vector<std::unique_ptr<SuiteCommand>>;
@@ -136,13 +143,8 @@ TestReport merged_test_report(const Commands& commands, const CaseSpec& spec) {
   TestReport out;
   for (const auto& one : commands) {
     const std::string node_name = commands.size() > 1 ? one->node().name() : "";
-    TestReport report = one->report();
-    for (TestResult& test : report.tests) {
-      if (!node_name.empty()) test.name = node_name + "/" + test.name;
-      if (test_judge_callback())
-        apply_expected_failures_to_test(test, spec.suite, spec.name, test_judge_callback());
-      out.tests.push_back(std::move(test));
-    }
+    TestReport report = one->read_report(spec, node_name.empty() ? "" : node_name + "/");
+    std::ranges::move(report.tests, std::back_inserter(out.tests));
     for (const std::string& problem : report.problems)
       out.problems.push_back(node_name.empty() ? problem : fmt::format("{}: {}", node_name, problem));
   }
@@ -190,9 +192,13 @@ void run_suite(Lab& lab) {
 
 }  // namespace
 
-std::vector<CaseResult> without_summary_finding(std::vector<CaseResult> results) {
+bool is_summary_of_failed_tests(const std::string& text) {
   static const Pattern count("^[0-9]+ of [0-9]+ tests failed: ");
-  const auto is_count = [](const Finding& finding) { return count.find_first(finding.text).has_value(); };
+  return count.find_first(text).has_value();
+}
+
+std::vector<CaseResult> without_summary_finding(std::vector<CaseResult> results) {
+  const auto is_count = [](const Finding& finding) { return is_summary_of_failed_tests(finding.text); };
   CaseResult& suite = results.front();
   if (results.size() > 1 && std::erase_if(suite.messages, is_count) > 0 && suite.counts_as_failure() &&
       std::ranges::all_of(suite.messages, [](const Finding& one) { return one.kind == FindingKind::note; })) {

@@ -31,6 +31,8 @@ std::string register_suite(SuiteProgram program, const fs::path& topology);
 /// fails as expected then does not fail the suite.
 void set_test_judge(std::function<void(CaseResult&)> judge);
 
+bool is_summary_of_failed_tests(const std::string& text);
+
 /// Removes the summary finding ("3 of 40 tests failed: a, b, c") from a suite's result, so that only its
 /// other findings can fail the suite itself. `results` holds the suite's result, followed by the results of
 /// its tests.

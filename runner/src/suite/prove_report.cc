@@ -32,6 +32,20 @@ bool is_pass_line(const std::string& line) {
   return line == "ok" || (line.starts_with("ok ") && contains(line, " ms"));
 }
 
+/// The last line counts the failures, and a known bug may match it, so it has priority over the others.
+std::string failure_text(std::vector<std::string> lines) {
+  std::erase_if(lines, [](const std::string& line) {
+    return line.starts_with("ok") || line.starts_with("1..") || line.size() >= kMaxTestTextBytes;
+  });
+  if (lines.empty()) return "";
+  const std::string last = lines.back();
+  lines.pop_back();
+  std::string out;
+  for (const std::string& line : lines)
+    if (out.size() + line.size() + last.size() < kMaxTestTextBytes) out += line + "\n";
+  return out + last;
+}
+
 /// Derives the result of a test program from its output lines. The last line is the verdict.
 TestResult result_of(const std::string& name, const std::vector<std::string>& lines) {
   constexpr std::string_view kSkipped = "skipped: ";
@@ -47,10 +61,7 @@ TestResult result_of(const std::string& name, const std::vector<std::string>& li
     out.outcome = Outcome::skip;
     out.text = last.substr(kSkipped.size());
   } else {
-    for (const std::string& line : lines)
-      if (!line.starts_with("ok") && !line.starts_with("1..") && !line.empty() &&
-          out.text.size() + line.size() < kMaxTestTextBytes)
-        out.text += (out.text.empty() ? "" : "\n") + line;
+    out.text = failure_text(lines);
   }
   return out;
 }

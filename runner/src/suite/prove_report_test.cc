@@ -52,6 +52,15 @@ TEST(ProveReport, TimerAndVerboseOutputDoNotChangeResults) {
   EXPECT_EQ(report.tests[1].text, "not ok 2 - b\nFailed 1/2 subtests");
 }
 
+TEST(ProveReport, ALongFailureKeepsItsCount) {
+  std::string output = "t/a.t .. \n";
+  for (int i = 1; i <= 999; ++i) output += "not ok " + std::to_string(i) + "\n";
+  const std::string text = parse_perl_prove_output(output + "Failed 999/999 subtests \n").tests.at(0).text;
+  EXPECT_THAT(text, testing::StartsWith("not ok 1\n"));
+  EXPECT_THAT(text, testing::EndsWith("\nFailed 999/999 subtests"));
+  EXPECT_LE(text.size(), kMaxTestTextBytes);
+}
+
 TEST(ProveReport, OtherOutputYieldsNoTests) {
   EXPECT_FALSE(parse_perl_prove_output("copying the files .. ok\n1..1\nok 1\n").has_tests_or_problems());
   EXPECT_FALSE(parse_perl_prove_output("").has_tests_or_problems());

@@ -9,6 +9,7 @@
 
 #include "base/error.h"
 #include "base/valid_text.h"
+#include "judge/bug_effects.h"
 
 namespace o2lab {
 
@@ -32,6 +33,7 @@ CaseResult test_json_to_case_result(const nlohmann::json& test, const CaseResult
   out.dir = parent.folder();
   out.started = parent.started;
   out.ended = parent.started + Duration(test.value("took_ns", int64_t{0}));
+  out.known_bugs = test.value("known_bugs", out.known_bugs);
   const std::string outcome = test.at("result");
   if (outcome == name_of(Outcome::pass)) return out;
   out.messages.push_back({test.value("text", "the suite gives no reason")});
@@ -40,6 +42,7 @@ CaseResult test_json_to_case_result(const nlohmann::json& test, const CaseResult
   out.verdict = Verdict::fail;
   out.failure = FailureClass::expectation;
   out.expected = test.value("known", "");
+  if (test.value("accepted", false)) out.add_metric(bug_effect::kAcceptedMetric, 1);
   out.messages.back().kind = FindingKind::check;
   return out;
 }
@@ -73,12 +76,18 @@ void apply_expected_failures_to_test(TestResult& test, const std::string& suite,
   as_case.verdict = test.outcome == Outcome::fail ? Verdict::fail : Verdict::pass;
   if (!test.text.empty()) as_case.messages.push_back({test.text});
   for (Finding& one : as_case.messages) one.kind = FindingKind::check;
-  const size_t messages = as_case.messages.size();
   judge(as_case);
-  if (as_case.failed_as_expected()) test.known_failure_reason = as_case.expected;
+  test.is_excused = as_case.failed_as_expected();
+  if (test.is_excused) test.known_failure_reason = as_case.expected;
+  test.known_bugs = as_case.known_bugs;
   if (as_case.verdict == Verdict::fail) test.outcome = Outcome::fail;
-  if (as_case.messages.size() > messages)
-    test.text = as_case.messages.front().text + (test.text.empty() ? "" : "\n" + test.text);
+  test.text.clear();
+  for (const Finding& one : as_case.messages) test.text += (test.text.empty() ? "" : "\n") + one.text;
+}
+
+bool excused_test_explains_exit(const std::vector<TestResult>& tests, int code,
+                                const std::string& last_line) {
+  return code == 1 && last_line == "Result: FAIL" && std::ranges::any_of(tests, &TestResult::is_excused);
 }
 
 void write_tests_json(const std::vector<TestResult>& tests, const fs::path& case_dir) {
@@ -87,6 +96,8 @@ void write_tests_json(const std::vector<TestResult>& tests, const fs::path& case
     out.push_back({{"name", one.name}, {"result", name_of(one.outcome)}});
     if (!one.text.empty()) out.back()["text"] = one.text;
     if (!one.known_failure_reason.empty()) out.back()["known"] = one.known_failure_reason;
+    if (!one.known_bugs.empty()) out.back()["known_bugs"] = one.known_bugs;
+    if (one.is_excused && one.known_bugs.empty()) out.back()["accepted"] = true;
     if (one.took != Duration::zero()) out.back()["took_ns"] = one.took.count();
   }
   write_file(case_dir / kTestsFile, json_text(out, 1) + "\n");

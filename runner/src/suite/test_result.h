@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -20,6 +21,8 @@ struct TestResult {
   std::string
       known_failure_reason;  ///< the suite's reason for expecting this failure; empty if it is unexpected
   Duration took{};           ///< zero if the suite reports no duration
+  bool is_excused = false;   ///< the lab expects the failure, but the suite does not
+  std::map<std::string, std::string> known_bugs{};  ///< see CaseResult
   bool operator==(const TestResult&) const = default;
 };
 
@@ -50,6 +53,10 @@ inline bool is_external_suite_test(const CaseResult& result) {
 /// failure.
 void apply_expected_failures_to_test(TestResult& test, const std::string& suite, const std::string& case_name,
                                      const std::function<void(CaseResult&)>& judge);
+
+/// `prove` exits with 1 for a failed test, even if the lab excuses that test. Another code, or further
+/// output, may come from another failure.
+bool excused_test_explains_exit(const std::vector<TestResult>& tests, int code, const std::string& last_line);
 
 /// Writes tests.json to the directory of a case.
 void write_tests_json(const std::vector<TestResult>& tests, const fs::path& case_dir);

@@ -24,7 +24,7 @@ TEST(TestResult, EachTestBecomesASeparateResult) {
   fs::create_directories(dir.path() / suite.dir);
   write_tests_json({{"a", Outcome::pass, "", "", 2s},
                     {"b/c", Outcome::fail, "stale \xFF", "", {}},
-                    {"d", Outcome::fail, "", "not yet", {}},
+                    {"d", Outcome::fail, "", "not yet", {}, true, {{"a-bug", "excused"}}},
                     {"e", Outcome::skip, "no MPI", "", {}}},
                    dir.path() / suite.dir);
   const RunResult all = with_suite_tests_as_cases(run, dir.path());
@@ -38,8 +38,20 @@ TEST(TestResult, EachTestBecomesASeparateResult) {
   EXPECT_TRUE(all.cases[2].failed());
   EXPECT_EQ(all.cases[2].folder(), suite.dir);
   EXPECT_TRUE(all.cases[3].failed_as_expected());
+  EXPECT_EQ(all.cases[3].known_bugs.at("a-bug"), "excused");
   EXPECT_EQ(all.cases[4].reason(), "no MPI");
   EXPECT_EQ(with_suite_tests_as_cases(all, dir.path()), all) << "a stored run has them already";
+
+  EXPECT_FALSE(all.cases[3].facts.contains("accepted_failure"));
+  write_tests_json({{"d", Outcome::fail, "", "listed with --expected", {}, true}}, dir.path() / suite.dir);
+  EXPECT_TRUE(with_suite_tests_as_cases(run, dir.path()).cases[1].facts.contains("accepted_failure"));
+}
+
+TEST(TestResult, KeepsARemarkOfTheJudge) {
+  TestResult test{"a", Outcome::fail, "got EIO", "", {}};
+  apply_expected_failures_to_test(test, kExternalSuiteName, "Demo",
+                                  [](CaseResult& one) { one.messages.push_back({"not excused"}); });
+  EXPECT_EQ(test.text, "got EIO\nnot excused");
 }
 
 }  // namespace test_result_test

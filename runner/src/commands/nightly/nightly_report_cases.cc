@@ -8,6 +8,7 @@
 
 #include "base/strings.h"
 #include "commands/nightly/nightly_report.h"
+#include "script/suite_case.h"
 
 namespace o2lab {
 namespace {
@@ -99,10 +100,15 @@ void reclassify_after_data_loss(NightlyCase& nightly_case, const CaseHistory& re
       (losses < kMinReliableLosses || count_failure_streaks(nightly_case.run_failure_rates) > 1) &&
       nightly_case.failure_rate_change.p_value > 1 - kNightlyConfidence;
   for (const StoredCase* one : results.earlier) {
-    const auto loss = std::ranges::find_if(one->findings, may_be_lost_data);
-    if (!one->expected_failure_reason.empty() || loss == one->findings.end()) continue;
+    if (!one->expected_failure_reason.empty() || std::ranges::none_of(one->findings, may_be_lost_data))
+      continue;
+    // The tests of a suite have their own results, and may be excused by now.
+    const auto loss = std::ranges::find_if(one->findings, [](const auto& finding) {
+      return may_be_lost_data(finding) && !is_summary_of_failed_tests(finding.summary);
+    });
     // Results of bugs, tools and other items have no kernel hash.
-    if (!one->kernel_hash.empty() && one->kernel_hash == results.tonight.back()->kernel_hash) {
+    if (loss != one->findings.end() && !one->kernel_hash.empty() &&
+        one->kernel_hash == results.tonight.back()->kernel_hash) {
       nightly_case.status = CaseStatus::still_failing;
       nightly_case.explanation =
           fmt::format("the same kernel {} in run {}: {}", loss->of_data ? "lost data" : "failed a check",

@@ -234,6 +234,15 @@ TEST(NightlyReport, PassOnAKernelThatLostDataIsNotFlaky) {
   EXPECT_EQ(history.build_report().cases.at(0).status, CaseStatus::still_failing);
 }
 
+TEST(NightlyReport, ASuitePassesOnceItsFailedTestIsExcused) {
+  NightlyHistory history;
+  auto& findings = history.add_verdicts("Suite.A", "-p").add_result("Suite.A", 0, 'F').findings;
+  findings = {{{FindingKind::check, "", "# of # tests failed: a"}, "1 of 9 tests failed: a"}};
+  EXPECT_EQ(history.build_report().cases.at(0).status, CaseStatus::passes);
+  findings.push_back({.id = {}, .of_data = true});
+  EXPECT_EQ(history.build_report().cases.at(0).status, CaseStatus::still_failing);
+}
+
 TEST(NightlyReport, OnePassOnAnotherKernelDoesNotFixARareLossOfData) {
   const auto status = [](const std::string& letters) {
     NightlyHistory history;
