@@ -6,6 +6,7 @@
 #include <deque>
 #include <list>
 
+#include "base/error.h"
 #include "base/paths.h"
 #include "base/temporary_dir.h"
 #include "commands/nightly/night_items.h"
