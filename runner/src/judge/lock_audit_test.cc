@@ -47,8 +47,9 @@ TEST(LockAudit, JudgesNeitherAnUnannouncedDeathNorATruncatedDump) {
   EXPECT_EQ(compare_lock_dumps({dump(1, 2, lock(1, kEx))}).domains, 0U);
   const std::string master = dump(1, 1, lock(2, kEx));
   for (size_t bytes = 0; bytes < master.size(); ++bytes)
-    if (bytes >= master.find("NAME:"))
+    if (bytes >= master.find("NAME:")) {
       EXPECT_EQ(problems(master.substr(0, bytes) + "END\n", dump(2, 1, lock(2, kEx))), "") << bytes;
+    }
 }
 
 }  // namespace o2lab::lock_audit_test
