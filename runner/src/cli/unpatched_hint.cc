@@ -37,7 +37,8 @@ bool always_passed(const std::string& name, const std::vector<CaseResult>& resul
   return passed;
 }
 
-std::string unpatched_kernel_hint_for_script(const RunOptions& run, const CaseSpec& spec) {
+std::string unpatched_kernel_hint_for_script(const RunOptions& run, const RegisteredCase& one) {
+  const CaseSpec& spec = one.spec;
   KernelBuild kernel;
   try {
     kernel = load_kernel(run.repository, effective_flavour(spec, run.flavour));
@@ -45,8 +46,9 @@ std::string unpatched_kernel_hint_for_script(const RunOptions& run, const CaseSp
     return "";  // The kernel was removed during the run. The reports must still be written.
   }
   if (!has_patches(kernel)) return "";
+  // The scripts of all reproducers have the same file name.
   return fmt::format("{} passed on a patched kernel; to test the unpatched one, use `{} {}`",
-                     fs::path(spec.file).filename().native(),
+                     spec.reproduces_bug() ? one.full_name() : fs::path(spec.file).filename().native(),
                      spec.flavour.empty()        ? "--kernel"
                      : spec.file.ends_with(".c") ? "// Kernel:"
                                                  : "# Kernel:",
@@ -61,7 +63,7 @@ std::string hint_to_rerun_script_unpatched(const RunOptions& run, const std::vec
     if (!is_script_named_by_user(named, one) || needs_membership_patches(one.spec) ||
         !always_passed(one.full_name(), results))
       continue;
-    if (std::string hint = unpatched_kernel_hint_for_script(run, one.spec); !hint.empty()) return hint;
+    if (std::string hint = unpatched_kernel_hint_for_script(run, one); !hint.empty()) return hint;
   }
   return "";
 }

@@ -44,6 +44,13 @@ TEST(UnpatchedHint, IsGivenForAScriptThatPassedOnAPatchedKernel) {
   results[1].verdict = Verdict::fail;
   EXPECT_EQ(hint_to_rerun_script_unpatched(run, {results[0].full_name()}, results), "")
       << "it reproduced once";
+
+  const std::string steps = dir.path() / "steps.sh";
+  write_file(steps, "node1 true\n");
+  register_script(steps, kBugSuite, "HintReport");
+  EXPECT_THAT(hint_to_rerun_script_unpatched(run, {"Bug.HintReport"},
+                                             {result_without_run(find_case("Bug.HintReport")->spec)}),
+              testing::StartsWith("Bug.HintReport passed on a patched kernel;"));
 }
 
 TEST(UnpatchedHint, IsGivenForABugThatDidNotReproduceOnAPatchedKernel) {
