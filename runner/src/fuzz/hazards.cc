@@ -109,9 +109,12 @@ void FuzzHazards::apply(const FuzzOperation& one) {
   if (one.kind == Op::preallocate && last_start_of(one) + one.length > file->min_size())
     file->has_space_past_eof = true;
   if (one.concurrent) sizes_before_group_[file].insert(file->sizes.begin(), file->sizes.end());
+  // A new file gets inline data only from a write that finds it empty.
+  const bool extends_empty_file = one.kind == Op::truncate && file->min_size() == 0 && last_start_of(one) > 0;
   if (may_extend(one)) change_size(one, *file, *source);
   const bool may_stay_inline = one.kind == Op::write || one.kind == Op::append || one.kind == Op::punch ||
-                               one.kind == Op::truncate || one.kind == Op::open_truncate;
+                               (one.kind == Op::truncate && !extends_empty_file) ||
+                               one.kind == Op::open_truncate;
   if (one.has(kWrites) && (!may_stay_inline || *file->sizes.rbegin() > volume_.block / 2))
     file->may_have_clusters = true;
   if (copies_range(one) || one.kind == Op::defragment || one.kind == Op::move_extents)

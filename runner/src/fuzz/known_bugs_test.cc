@@ -107,6 +107,23 @@ TEST(KnownFuzzBugs, OnlyTheOperationWithAHazardIsOmitted) {
             1U);
 }
 
+TEST(KnownFuzzBugs, InlineCloneIsOmittedOnlyIfItsTargetMayHaveClusters) {
+  const std::vector<KnownFuzzBug> known =
+      known_fuzz_bugs_of({load_bug(repository_root(), "copy-removes-attributes", BugReferences::unchecked)});
+  const auto omits_clone = [&](const std::string& lines) {
+    FuzzProgram program =
+        parse_fuzz_program("volume ocfs2\n" + lines + "node1 write b length=1412\nnode1 clone a source=b");
+    remove_known_triggers(program, known, false);
+    return !program.contains(Op::clone);
+  };
+  EXPECT_TRUE(omits_clone("node1 fallocate a length=1255\n"));
+  EXPECT_TRUE(omits_clone("node1 write a length=8192\nnode1 truncate a size=100\n"));
+  EXPECT_TRUE(omits_clone("node1 truncate a size=100\nnode1 write a length=50\n"));
+  EXPECT_FALSE(omits_clone(""));
+  EXPECT_FALSE(omits_clone("node1 write a length=50\nnode1 truncate a size=100\n"));
+  EXPECT_FALSE(omits_clone("node1 write a length=8192\n"));
+}
+
 TEST(KnownFuzzBugs, OmittedPreallocationUncoversNoTrigger) {
   const std::string start = "volume ocfs2 nodes=2\nnode1 write a length=8192\n";
   FuzzProgram program = parse_fuzz_program(start +
