@@ -115,7 +115,8 @@ void FuzzHazards::apply(const FuzzOperation& one) {
   const bool may_stay_inline = one.kind == Op::write || one.kind == Op::append || one.kind == Op::punch ||
                                (one.kind == Op::truncate && !extends_empty_file) ||
                                one.kind == Op::open_truncate;
-  if (one.has(kWrites) && (!may_stay_inline || *file->sizes.rbegin() > volume_.block / 2))
+  if ((one.has(kWrites) || one.kind == Op::dedupe) &&
+      (!may_stay_inline || *file->sizes.rbegin() > volume_.block / 2))
     file->may_have_clusters = true;
   if (copies_range(one) || one.kind == Op::defragment || one.kind == Op::move_extents)
     file->is_shared = source->is_shared = true;

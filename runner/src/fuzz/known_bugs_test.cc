@@ -119,6 +119,7 @@ TEST(KnownFuzzBugs, InlineCloneIsOmittedOnlyIfItsTargetMayHaveClusters) {
   EXPECT_TRUE(omits_clone("node1 fallocate a length=1255\n"));
   EXPECT_TRUE(omits_clone("node1 write a length=8192\nnode1 truncate a size=100\n"));
   EXPECT_TRUE(omits_clone("node1 truncate a size=100\nnode1 write a length=50\n"));
+  EXPECT_TRUE(omits_clone("node1 write s/c length=8192\nnode1 dedupe a source=s/c length=4096\n"));
   EXPECT_FALSE(omits_clone(""));
   EXPECT_FALSE(omits_clone("node1 write a length=50\nnode1 truncate a size=100\n"));
   EXPECT_FALSE(omits_clone("node1 write a length=8192\n"));
