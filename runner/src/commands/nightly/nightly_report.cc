@@ -6,6 +6,9 @@
 #include <set>
 #include <utility>
 
+#include "console/kernel_report.h"
+#include "judge/bug_effects.h"
+
 namespace o2lab {
 namespace {
 
@@ -64,6 +67,17 @@ bool has_only_foreseen_reports(const StoredCase& result, const std::vector<Store
   });
 }
 
+/// The title of a lockup names the function that the timer happened to interrupt, so one bug has many titles.
+bool is_lockup_of_known_bug(const StoredCase& result, const StoredKernelReport& report) {
+  const bool is_excused_by_bug = !result.expected_failure_reason.empty() && !result.is_accepted &&
+                                 std::ranges::any_of(result.known_bugs, [](const auto& bug) {
+                                   return bug.second == bug_effect::kExcused;
+                                 });
+  return is_excused_by_bug &&
+         (report.kind == name_of(ReportKind::soft_lockup) ||
+          report.kind == name_of(ReportKind::hard_lockup) || report.kind == name_of(ReportKind::rcu_stall));
+}
+
 }  // namespace
 
 std::vector<NightlyKernelReport> group_kernel_reports(
@@ -73,6 +87,7 @@ std::vector<NightlyKernelReport> group_kernel_reports(
   for (const StoredCase& one : tonight) {
     if (has_only_foreseen_reports(one, earlier)) continue;
     for (const StoredKernelReport& report : one.kernel_reports) {
+      if (is_lockup_of_known_bug(one, report)) continue;
       auto known = std::find_if(out.begin(), out.end(), [&](const NightlyKernelReport& r) {
         return is_same_report(r.fingerprint, report.fingerprint);
       });

@@ -190,6 +190,22 @@ TEST(NightlyReport, CountsRepeatedReportsOnce) {
   EXPECT_EQ(nightly.kernel_reports[1].first_seen_run_id, "run-old");
 }
 
+TEST(NightlyReport, LockupIsNotNewIfAKnownBugExcusesIt) {
+  NightlyHistory history;
+  history.add_result("A.B", 0, 'F').expected_failure_reason = "a known bug";
+  StoredCase& tonight = history.add_result("A.B", 1, 'F');
+  tonight.expected_failure_reason = "a known bug";
+  tonight.kernel_reports = {{1, "soft_lockup", {"soft lockup in number", {}}}};
+  EXPECT_THAT(history.build_report().kernel_reports, SizeIs(1)) << "no record has matched";
+  tonight.known_bugs = {{"some-bug", "excused"}};
+  EXPECT_THAT(history.build_report().kernel_reports, SizeIs(0));
+  tonight.is_accepted = true;
+  EXPECT_THAT(history.build_report().kernel_reports, SizeIs(1));
+  tonight.is_accepted = false;
+  tonight.expected_failure_reason.clear();
+  EXPECT_THAT(history.build_report().kernel_reports, SizeIs(1));
+}
+
 TEST(NightlyReport, AnotherReportInALaterExpectedFailureIsNew) {
   NightlyHistory history;
   history.add_result("A.B", 0, 'F').expected_failure_reason = "a known bug";
