@@ -58,13 +58,19 @@ void add_missing_cases(NightlyReport& report, const std::vector<StoredCase>& ton
 }
 
 /// Returns true if the kernel reports of `result` cannot be news. A case passes only if it has provoked or
-/// tolerates its reports. The first expected failure of a case shows what its known bug looks like; later
-/// ones are compared, because expected.toml matches only the title of a report and not its stack.
+/// tolerates its reports. The first expected failure of a case shows what its known bug looks like, and so
+/// do all while its kernel has never changed. Later ones are compared, because a record matches only the
+/// title of a report and not its stack.
 bool has_only_foreseen_reports(const StoredCase& result, const std::vector<StoredCase>& earlier) {
   if (result.verdict == "pass") return true;
-  return !result.expected_failure_reason.empty() && std::ranges::none_of(earlier, [&](const StoredCase& one) {
-    return one.name == result.name && !one.expected_failure_reason.empty();
-  });
+  if (result.expected_failure_reason.empty()) return false;
+  bool is_first = true, has_kernel_changed = result.kernel_hash.empty();
+  for (const StoredCase& one : earlier) {
+    if (one.name != result.name) continue;
+    is_first = is_first && one.expected_failure_reason.empty();
+    has_kernel_changed = has_kernel_changed || one.kernel_hash != result.kernel_hash;
+  }
+  return is_first || !has_kernel_changed;
 }
 
 /// The title of a lockup names the function that the timer happened to interrupt, so one bug has many titles.

@@ -195,6 +195,7 @@ TEST(NightlyReport, LockupIsNotNewIfAKnownBugExcusesIt) {
   history.add_result("A.B", 0, 'F').expected_failure_reason = "a known bug";
   StoredCase& tonight = history.add_result("A.B", 1, 'F');
   tonight.expected_failure_reason = "a known bug";
+  tonight.kernel_hash = "k2";
   tonight.kernel_reports = {{1, "soft_lockup", {"soft lockup in number", {}}}};
   EXPECT_THAT(history.build_report().kernel_reports, SizeIs(1)) << "no record has matched";
   tonight.known_bugs = {{"some-bug", "excused"}};
@@ -211,9 +212,29 @@ TEST(NightlyReport, AnotherReportInALaterExpectedFailureIsNew) {
   history.add_result("A.B", 0, 'F').expected_failure_reason = "a known bug";
   StoredCase& tonight = history.add_result("A.B", 1, 'F');
   tonight.expected_failure_reason = "a known bug";
+  tonight.kernel_hash = "k2";
   tonight.kernel_reports = {{1, "warning", {"WARNING in o2x", {}}}};
   EXPECT_TRUE(history.build_report().has_anything_new());
   EXPECT_FALSE(history.build_report({{{"WARNING in o2x", {}}, "run00", "2026-11-01T"}}).has_anything_new());
+}
+
+TEST(NightlyReport, ReportsOfExpectedFailuresAreComparedOnlyAfterTheKernelHasChanged) {
+  const auto reports_after = [](const std::vector<std::string>& kernels) {
+    NightlyHistory history;
+    int run = 0;
+    for (const std::string& kernel : kernels) {
+      StoredCase& result = history.add_result("A.B", run++, 'F');
+      if (kernel != "other-failure") result.expected_failure_reason = "a known bug";
+      result.kernel_hash = kernel;
+      result.kernel_reports = {{1, "warning", {"WARNING in o2x" + std::to_string(run), {}}}};
+    }
+    return history.build_report().kernel_reports;
+  };
+  EXPECT_THAT(reports_after({"old", "old"}), IsEmpty());
+  EXPECT_THAT(reports_after({"old", "new"}), SizeIs(1));
+  EXPECT_THAT(reports_after({"old", "new", "new"}), SizeIs(1)) << "a regression may be rare";
+  EXPECT_THAT(reports_after({"other-failure", "new", "new"}), SizeIs(1));
+  EXPECT_THAT(reports_after({"", ""}), SizeIs(1)) << "the kernels are unknown";
 }
 
 TEST(NightlyReport, LeavesOutReportsOfPassedCasesAndFirstExpectedFailures) {
