@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "base/installed.h"
 #include "base/pattern.h"
 #include "base/strings.h"
 
@@ -23,7 +24,7 @@ std::string unknown_mount_option_error(const KernelBuild& kernel, const std::vec
     if (generic.match_whole(name) || has_token(name) || (name.starts_with("no") && has_token(name.substr(2))))
       continue;
     return fmt::format("the kernel {} has no mount option {}: see mount(8), mount.ocfs2(8) or gfs2(5)",
-                       kernel.flavour, name);
+                       kernel_name_for_users(kernel.flavour), name);
   }
   return "";
 }

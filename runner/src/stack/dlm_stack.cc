@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <sstream>
 
+#include "base/installed.h"
 #include "base/strings.h"
 #include "base/toml_reader.h"
 #include "cluster/volume_disks.h"
@@ -224,12 +225,13 @@ std::string dlm_requirements_error(const ClusterPlan& plan) {
   for (int node = 1; node <= plan.nodes; ++node) {
     const KernelBuild& kernel = kernel_of(plan, node);
     if (is_gfs2(topology) && has_deferred_modules(kernel))
-      return fmt::format("the kernel {} was built without gfs2.ko: make kernel", kernel.flavour);
+      return fmt::format("the kernel {} was built without gfs2.ko: make kernel",
+                         kernel_name_for_users(kernel.flavour));
     const char* option = is_gfs2(topology) ? "GFS2_FS_LOCKING_DLM" : "OCFS2_FS_USERSPACE_CLUSTER";
     if (!KernelConfigFile(kernel.dir / "config").is_enabled(fmt::format("CONFIG_{}", option)))
       return fmt::format(
           "the kernel {} has no CONFIG_{}, which {} needs on the stack dlm: enable that option, or use --kernel patched",
-          kernel.flavour, option, topology.file_system);
+          kernel_name_for_users(kernel.flavour), option, topology.file_system);
   }
   return "";
 }

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "base/error.h"
+#include "base/installed.h"
 #include "base/process.h"
 #include "base/strings.h"
 #include "commands/bench/bench_boot.h"
@@ -117,8 +118,8 @@ std::string OtherToolsBenchmark::run_comparisons(bool record) {
                                                             [this] { return time_virtme_ng(); }, record);
   const std::string ssh = cloud_image_comparison_.measure([this] { return time_node_boot(); },
                                                           [this] { return time_cloud_image_boot(); }, record);
-  return fmt::format("`o2lab up` with a command on kernel {}: {}; SSH to one node: {}", kernel_.flavour,
-                     command, ssh);
+  return fmt::format("`o2lab up` with a command on kernel {}: {}; SSH to one node: {}",
+                     kernel_name_for_users(kernel_.flavour), command, ssh);
 }
 
 }  // namespace o2lab

@@ -112,7 +112,7 @@ ReproResult reproduce_bug(const ReproOptions& options, const Bug& reported, cons
     kernels.good = build_bug_kernel(options.run, bug, flavour, false, stop);
   if (kernels.good && kernels.good->flavour == kernels.bad.flavour)
     fail(ErrorKind::input, "{}: {} is also the good kernel: give --kernel another version, or omit --both",
-         bug.id, kernels.bad.flavour);
+         bug.id, kernel_name_for_users(kernels.bad.flavour));
   RunOptions run_options = options.run;
   run_options.run_id = new_run_id();
   run_options.flavour = kernels.bad.flavour;

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/error.h"
+#include "base/installed.h"
 #include "cli/case_requirements.h"
 #include "cli/gtest_flags.h"
 #include "cli/prepare_run.h"
@@ -32,8 +33,8 @@ Rounds::Cases comparable_cases(const RunArguments& options) {
       fmt::print("o2lab: {} is skipped: {}\n", one->full_name(), reason);
   }
   if (cases.empty())
-    fail(ErrorKind::input, "none of the selected cases can run on both {} and {}", options.run.flavour,
-         options.against);
+    fail(ErrorKind::input, "none of the selected cases can run on both {} and {}",
+         kernel_name_for_users(options.run.flavour), kernel_name_for_users(options.against));
   return cases;
 }
 

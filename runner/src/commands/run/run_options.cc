@@ -140,7 +140,7 @@ void warn_of_scripts_with_own_kernel(const RunArguments& options) {
       fmt::print(
           stderr,
           "o2lab: warning: {} runs on {}: remove its line `Kernel:` to run it on the kernel of --kernel\n",
-          one->spec.file, one->spec.flavour);
+          one->spec.file, kernel_name_for_users(one->spec.flavour));
 }
 
 /// Returns the kernels of the options, or those of the cases if each case names its own.
