@@ -39,6 +39,8 @@ TEST(SmallerSchedule, CommandIncludesScheduleSeedKernelAndTopology) {
                 " run Nemesis.RandomFaults --schedule /r/schedule-smallest.json --seed 42 --kernel debug");
   run.topology = "five-node";
   EXPECT_TRUE(rerun_command_for(run).ends_with(" --kernel debug --topology five-node"));
+  run.flavour = "stock";
+  EXPECT_TRUE(rerun_command_for(run).ends_with(" --kernel patched --topology five-node"));
 }
 
 TEST(SmallerSchedule, MessageStatesWhetherTheFailureReproduced) {
