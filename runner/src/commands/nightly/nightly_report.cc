@@ -8,6 +8,7 @@
 
 #include "console/kernel_report.h"
 #include "judge/bug_effects.h"
+#include "stats/finding_runs.h"
 
 namespace o2lab {
 namespace {
@@ -58,16 +59,16 @@ void add_missing_cases(NightlyReport& report, const std::vector<StoredCase>& ton
 }
 
 /// Returns true if the kernel reports of `result` cannot be news. A case passes only if it has provoked or
-/// tolerates its reports. The first expected failure of a case shows what its known bug looks like, and so
-/// do all while its kernel has never changed. Later ones are compared, because a record matches only the
-/// title of a report and not its stack.
+/// tolerates its reports. An expected failure shows what the known bug looks like if it is the first of its
+/// case, or if the case has never run on another kernel. Other expected failures are compared, because a
+/// record matches only the title of a report and not its stack.
 bool has_only_foreseen_reports(const StoredCase& result, const std::vector<StoredCase>& earlier) {
   if (result.verdict == "pass") return true;
-  if (result.expected_failure_reason.empty()) return false;
+  if (!is_excused(result)) return false;
   bool is_first = true, has_kernel_changed = result.kernel_hash.empty();
   for (const StoredCase& one : earlier) {
     if (one.name != result.name) continue;
-    is_first = is_first && one.expected_failure_reason.empty();
+    is_first = is_first && !is_excused(one);
     has_kernel_changed = has_kernel_changed || one.kernel_hash != result.kernel_hash;
   }
   return is_first || !has_kernel_changed;
@@ -75,7 +76,7 @@ bool has_only_foreseen_reports(const StoredCase& result, const std::vector<Store
 
 /// The title of a lockup names the function that the timer happened to interrupt, so one bug has many titles.
 bool is_lockup_of_known_bug(const StoredCase& result, const StoredKernelReport& report) {
-  const bool is_excused_by_bug = !result.expected_failure_reason.empty() && !result.is_accepted &&
+  const bool is_excused_by_bug = is_excused(result) && !result.is_accepted &&
                                  std::ranges::any_of(result.known_bugs, [](const auto& bug) {
                                    return bug.second == bug_effect::kExcused;
                                  });
