@@ -115,7 +115,7 @@ copy_kernel() { # VERSION NAME
 }
 
 build_image() { # RELEASE REFRESH (yes: rebuild even if the image is up to date)
-  local include root options=() option input_hash kernels hook=install-hook
+  local include root input_hash kernels hook=install-hook
   [ "$updates" = yes ] || hook+=' --no-updates'
   [ -f "$packages/Packages" ] || die "no packages in $packages: run make packages"
   input_hash="$(cat "$here"/{servers.sh,previous-packages.sh,packages} "$packages"/{o2member,ocfs2-membership}*.deb | sha256sum) updates=$updates"
@@ -125,11 +125,8 @@ build_image() { # RELEASE REFRESH (yes: rebuild even if the image is up to date)
   mkdir -p "$image"
   root=$(mktemp -d)
   include=$(sed -e 's/#.*//' -e /linux-image/d "$here/packages" | tr -s '[:space:]' '\n' | sed '/^$/d' | paste -sd, -)
-  while IFS= read -r option; do
-    options+=("--aptopt=$option")
-  done < <(apt-config dump --format '%F "%v";%n' | grep -E '^Acquire::(http|https|Retries).*"[^"]+"' || true)
   "$here/../debian-sources.sh" "$1" "$1-updates" "$1-security" |
-    mmdebstrap --mode=root --variant=apt --format=directory --include="$include" --dpkgopt=force-unsafe-io "${options[@]}" \
+    "$here/../mmdebstrap.sh" --mode=root --variant=apt --format=directory --include="$include" --dpkgopt=force-unsafe-io \
       --customize-hook="$here/servers.sh $hook \"\$1\"" "$1" "$root" - >"$image/log" 2>&1 ||
     die "cannot build the image: $(tail -n1 "$image/log") (log $image/log)"
   require_modules "$root"

@@ -43,7 +43,7 @@ new_repo_with_mirror() { # NAME
   new_repo "$1"
   mock_clock=1500000000
   mkdir -p "$repo/images" "$repo/www" "$repo/apt/"{lists,auth.conf.d,apt.conf.d}
-  cp "$here/../images/root.sh" "$repo/images/"
+  cp "$here/../images/"{root,mmdebstrap}.sh "$repo/images/"
   # The mock has no signatures.
   sed 's/signed-by=[$]keys/trusted=yes/' "$here/../images/debian-sources.sh" >"$repo/images/debian-sources.sh"
   chmod +x "$repo/images/debian-sources.sh"
@@ -144,7 +144,8 @@ test_archive_with_a_password_serves_the_image() {
   echo mock >"$repo/list"
   mkdir "$repo/root"
   code=0
-  out=$(env "${mock_host[@]}" "$repo/images/root.sh" "$repo/list" bookworm "$repo/root" 2>&1) || code=$?
+  # A caller such as a nightly run leaves its locks open.
+  out=$(env "${mock_host[@]}" "$repo/images/root.sh" "$repo/list" bookworm "$repo/root" 2>&1 3<&1 4<&1 5<&1 6<&1 7<&1 8<&1 9<&1) || code=$?
   expect_code 0
   expect_same 'the packages' "$(xargs <"$repo/root/packages.tsv")" 'mock 1'
   stop_mirror

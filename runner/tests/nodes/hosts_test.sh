@@ -50,7 +50,7 @@ bootstrap_debian() {
   rm -rf "$root"
   "$repository/images/debian-sources.sh" "$1" "$1-updates" "$1-security" >"$root.list"
   # shellcheck disable=SC2016 # mmdebstrap's shell expands $1
-  in_namespaces mmdebstrap --variant=minbase --include=git,make,sudo --skip=check/empty --dpkgopt=force-unsafe-io \
+  in_namespaces "$repository/images/mmdebstrap.sh" --variant=minbase --include=git,make,sudo --skip=check/empty --dpkgopt=force-unsafe-io \
     --customize-hook='cp /etc/hosts /etc/resolv.conf "$1/etc/"' \
     --customize-hook='ln -sfn ../proc/self/mounts "$1/etc/mtab"' \
     --customize-hook='chroot "$1" useradd --create-home --shell /bin/bash user' \
