@@ -61,17 +61,18 @@ void add_missing_cases(NightlyReport& report, const std::vector<StoredCase>& ton
 /// Returns true if the kernel reports of `result` cannot be news. A case passes only if it has provoked or
 /// tolerates its reports. An expected failure shows what the known bug looks like if it is the first of its
 /// case, or if the case has never run on another kernel. Other expected failures are compared, because a
-/// record matches only the title of a report and not its stack.
+/// record matches only the title of a report and not its stack. An accepted failure is compared on the same
+/// kernel too, because its entry may excuse any report.
 bool has_only_foreseen_reports(const StoredCase& result, const std::vector<StoredCase>& earlier) {
   if (result.verdict == "pass") return true;
   if (!is_excused(result)) return false;
   bool is_first = true, has_kernel_changed = result.kernel_hash.empty();
   for (const StoredCase& one : earlier) {
-    if (one.name != result.name) continue;
+    if (one.name != result.name || one.verdict == "skip") continue;
     is_first = is_first && !is_excused(one);
     has_kernel_changed = has_kernel_changed || one.kernel_hash != result.kernel_hash;
   }
-  return is_first || !has_kernel_changed;
+  return is_first || (!has_kernel_changed && !result.is_accepted);
 }
 
 /// The title of a lockup names the function that the timer happened to interrupt, so one bug has many titles.

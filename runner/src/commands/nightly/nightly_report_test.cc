@@ -237,6 +237,18 @@ TEST(NightlyReport, ReportsOfExpectedFailuresAreComparedOnlyAfterTheKernelHasCha
   EXPECT_THAT(reports_after({"", ""}), SizeIs(1)) << "the kernels are unknown";
 }
 
+TEST(NightlyReport, ReportsOnAnUnchangedKernelAreComparedOnlyForAcceptedFailures) {
+  NightlyHistory history;
+  history.add_result("A.B", 0, 's').kernel_hash = "a kernel on which the case did not run";
+  history.add_result("A.B", 1, 'F').expected_failure_reason = "known";
+  StoredCase& tonight = history.add_result("A.B", 2, 'F');
+  tonight.expected_failure_reason = "known";
+  tonight.kernel_reports = {{1, "warning", {"WARNING in o2x", {}}}};
+  EXPECT_THAT(history.build_report().kernel_reports, IsEmpty());
+  tonight.is_accepted = true;
+  EXPECT_THAT(history.build_report().kernel_reports, SizeIs(1));
+}
+
 TEST(NightlyReport, LeavesOutReportsOfPassedCasesAndFirstExpectedFailures) {
   const auto reports_after = [](char verdict, const std::string& expected_failure_reason) {
     NightlyHistory history;
