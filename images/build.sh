@@ -56,14 +56,14 @@ hash_image_inputs() {
     find "$@" -type f ! -name '*_test.c' ! -name '*_test.cc' -print0 | sort -z | xargs -0 sha256sum
   } | sha256sum | cut -c1-16)
 }
-root_key=$(hash_image_inputs "$flavour.packages" root.sh)
+root_key=$(hash_image_inputs "$flavour.packages" root.sh mmdebstrap.sh)
 mapfile -t overlays < <(cd "$here" && ls -d overlay "overlay-$flavour" 2>/dev/null)
 # Flavours that include corosync also get the membership agent.
 agent=()
 ! grep -qx corosync "$list" || [ ! -e "$here/agent/build.sh" ] || agent=(agent)
 keep=()
 [ ! -f "$here/$flavour.keep" ] || keep=("$flavour.keep")
-image_key=$(hash_image_inputs "$flavour.packages" root.sh build.sh prune.list "${keep[@]}" init workload bench-init "${overlays[@]}" "${agent[@]}")
+image_key=$(hash_image_inputs "$flavour.packages" root.sh mmdebstrap.sh build.sh prune.list "${keep[@]}" init workload bench-init "${overlays[@]}" "${agent[@]}")
 root_dir=$cache/root-$flavour-$root_key
 image_dir=$cache/$flavour-$image_key
 

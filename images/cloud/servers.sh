@@ -118,7 +118,7 @@ build_image() { # RELEASE REFRESH (yes: rebuild even if the image is up to date)
   local include root input_hash kernels hook=install-hook
   [ "$updates" = yes ] || hook+=' --no-updates'
   [ -f "$packages/Packages" ] || die "no packages in $packages: run make packages"
-  input_hash="$(cat "$here"/{servers.sh,previous-packages.sh,packages} "$packages"/{o2member,ocfs2-membership}*.deb | sha256sum) updates=$updates"
+  input_hash="$(cat "$here"/{servers.sh,previous-packages.sh,../mmdebstrap.sh,packages} "$packages"/{o2member,ocfs2-membership}*.deb | sha256sum) updates=$updates"
   if [ "$2" = no ] && [ "$(cat "$image/made-of" 2>/dev/null)" = "$input_hash" ]; then return; fi
   if [ "$updates" = yes ]; then "$here/previous-packages.sh" >/dev/null; fi
   rm -rf "$image"
