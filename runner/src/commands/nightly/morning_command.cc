@@ -157,7 +157,8 @@ to those that still exist. For runs made with `o2lab run --results DIR`, use `o2
   costs more     a case Cost.* needs over 20 % more disk writes, flushes or cluster messages per operation
   kernel report  reports with the same title and top stack frames count as one, across cases, nodes and runs.
                  Left out are the reports that a passed case provoked or tolerated, and those of the first
-                 expected failure of a case, or of a known bug while the case has run on only one kernel
+                 expected failure of a case. A known bug adds no lockup, and no report at all while the
+                 compared runs used one kernel
   other          fixed, still failing, failing as expected, retried, did not run: do not cause exit code 1
 
 If nothing has changed, about 2 in 100 reports still show a changed duration or failure rate, and each
