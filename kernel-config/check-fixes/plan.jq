@@ -22,7 +22,7 @@ def plan: [planned_shared_runs] as $shared | [planned_repros] as $repros | . as 
     ($shared[] | "  \(.kernel): \(.runs | map(.repeat) | add) runs of \(.runs | length) bugs, \(.runs | map(.repeat * .seconds) | minutes) min"),
     ($repros[] | (if .kind == "both" then 2 else 1 end) as $kernels | .bugs[0] as $bug
       | "  \($bug.id) on \(.version): \($kernels) module builds\(if $bug.flavour == "stock" then "" else ", after a whole kernel of the flavour \($bug.flavour)" end), up to \(.repeat * $kernels) runs, \([.repeat * $kernels * $bug.seconds] | minutes) min"),
-    ([$shared[].runs[], $repros[].bugs[0] | select(.seconds >= 90) | "\(.id) (\(.seconds) s)"] | unique | select(. != []) | "  slow: \(join(", "))"),
+    ([$shared[].runs[], $repros[].bugs[0] | select(.seconds >= 90) | "\(.id) (\(.seconds | round) s)"] | unique | select(. != []) | "  slow: \(join(", "))"),
     "  A bug that does not reproduce as planned takes further runs, and up to one module build for each version.",
     (.selected[] as $number | (coverage_problems($number), (bugs_of($number)[] | "\(.id) \(.errors[])")) | "  \($number) cannot pass: \(.)"),
     ([.fixes[.selected[]] | select(.reviewed | not).number] | select(. != []) | "  no review yet: \(join(" "))"),

@@ -60,7 +60,8 @@ EOF
 # log 'TIME MESSAGE'…: prints the syslog of node a.
 log() { printf '%s\n' "$@" | sed 's/^[^ ]*/Mar  2 & a/'; }
 evicted='kernel: o2cb: o2dlm has evicted node 2 from domain D' begin='kernel: o2dlm: Begin recovery on domain D for node 2'
-end='kernel: o2dlm: End recovery on domain D' open='.unfinished[] | .text, .seconds'
+# jq 1.7 prints a number as it was written, such as 60.0, unless it is the result of a calculation.
+end='kernel: o2dlm: End recovery on domain D' open='.unfinished[] | .text, (.seconds * 1)'
 expect 'a recovery without an end' "($failovers), ($open)" '2; lock_recovery open; lock recovery for node 2 began in D; 10800' \
   <(log "10:00:00 $begin" "10:00:01 ${end}2" '13:00:00 cron[7]: x')
 expect 'two deaths of one node' "($failovers), ($open)" '2; lock_recovery 3000; 2; lock_recovery 1000' \
