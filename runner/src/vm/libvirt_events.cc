@@ -79,8 +79,10 @@ void on_io_error(virConnectPtr, virDomainPtr domain, const char*, const char* de
 
 template <class Callback>
 int subscribe(virConnectPtr connection, int id, Callback callback, void* opaque) {
+  // libvirt casts the callback back to the type of its event. Compilers accept a cast through `void (*)()`.
+  const auto untyped = reinterpret_cast<void (*)()>(callback);
   const int handle = virConnectDomainEventRegisterAny(connection, nullptr, id,
-                                                      VIR_DOMAIN_EVENT_CALLBACK(callback), opaque, nullptr);
+                                                      VIR_DOMAIN_EVENT_CALLBACK(untyped), opaque, nullptr);
   if (handle < 0) fail_libvirt("libvirt", "subscribe to domain events");
   return handle;
 }

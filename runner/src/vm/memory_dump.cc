@@ -35,9 +35,9 @@ void run_on_each_domain(
   for (const auto& [node, domain] : domains) {
     if (failures.count(node) > 0) continue;
     Task& task = running[node];
-    task.future = std::async(std::launch::async, [&work, &task, node = node, domain = domain] {
+    task.future = std::async(std::launch::async, [&work, &task, number = node, machine = domain] {
       try {
-        work(node, *domain);
+        work(number, *machine);
       } catch (...) {
         task.ended = true;
         throw;
