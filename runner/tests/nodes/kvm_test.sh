@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Tests o2lab under KVM on a host that need not have KVM. QEMU emulates AMD-V, so a Debian in an emulated machine has a working
-# /dev/kvm. An ordinary user runs the cases there through `o2lab run --connect`. Needs root to build that machine's disk, and 8 GB
-# of memory. KEEP=1 keeps the run directories and the machine's console log.
+# /dev/kvm. An ordinary user runs the cases there through `o2lab run --connect`. Needs root to build that machine's disk, 8 GB of
+# memory and two idle CPUs: with one, the nodes exceed their time limit for booting.
+# KEEP=1 keeps the run directories and the machine's console log.
 # Usage: O2LAB=build/o2lab runner/tests/nodes/kvm_test.sh [KERNEL [CASE…]]      the cases are run in addition, with --accel kvm
 set -euo pipefail
 
