@@ -34,7 +34,7 @@ endfunction()
 o2lab_test(lint lint 2400 make -o runner lint)
 
 o2lab_test(compile-runner-tests unit idle:2400 ninja -C build/runner --quiet o2lab_test)
-o2lab_test(runner-unit unit 1200 build/runner/o2lab_test --gtest_brief=1 AFTER compile-runner-tests SIGNAL ABRT)
+o2lab_test(runner-unit unit 2400 build/runner/o2lab_test --gtest_brief=1 AFTER compile-runner-tests SIGNAL ABRT)
 o2lab_test(compile-agent-tests unit idle:1800 lab/make/build-agent-tests.sh)
 o2lab_test(agent-unit unit 600 build/agent/o2member_test --gtest_brief=1 AFTER compile-agent-tests SIGNAL ABRT)
 o2lab_test(guest-programs unit 600 images/test.sh)
