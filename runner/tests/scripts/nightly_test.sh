@@ -40,6 +40,7 @@ untested=$(printf 'old:A.%s\n' One Two Three | grep -vxFf "$fake/ran")
 
 echo markup | tee "$fake/A.One" >"$fake/some-bug"
 nightly 'a new failure' 1 '^main: A.One: new: ' --sample 2 --only main,old,new,bugs
+check 'the command that reproduces it has the name of the kernel from the manual' grep -q ' run A.One .*--kernel patched ' "$tmp/out"
 check 'the longest untested configuration follows the main one' test "$(ran_on)" = 'main main main new new old old'
 check 'the longest untested case comes first' grep -qx "$untested" "$fake/ran"
 check 'a bug that no longer reproduces is new' grep -q '^bugs: some-bug: new: fail' "$tmp/out"
@@ -94,7 +95,7 @@ nightly 'cases that still cannot run' 4 '^new: A.Two: no verdict' --only main,ne
 rm "$fake"/all-*
 
 touch "$fake/broken-6.1" "$fake/broken-6.12@latest"
-nightly 'a failed build is reported' 1 '^old: cannot build stock: patch 0007 does not apply' --only main,old,new A.Two
+nightly 'a failed build is reported' 1 '^old: cannot build patched: patch 0007 does not apply' --only main,old,new A.Two
 check 'the others run after a failed build' test "$(ran_on)" = 'main new'
 check "the recorded version replaces Debian's newest" grep -q "^main: Debian's newest kernel is replaced.*patch 0007" "$tmp/out"
 rm "$fake"/broken-*

@@ -53,7 +53,7 @@ VirtmeNgKernel kernel_for_virtme_ng(const fs::path& repository, const std::strin
   out.flavour = kStockKernelFlavour;
   if (!kernel_is_built(repository, kStockKernelFlavour)) {
     out.unavailable_reason = fmt::format(
-        "kernel {} has neither 9p nor virtiofs, and kernel stock is not built: run `make bench-peers`",
+        "kernel {} has neither 9p nor virtiofs, and kernel patched is not built: run `make bench-peers`",
         flavour);
     return out;
   }

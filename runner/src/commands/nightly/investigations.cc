@@ -18,7 +18,9 @@ namespace o2lab {
 namespace {
 
 std::string command_with_variables(const Night& night, const Configuration& row,
-                                   const std::vector<std::string>& arguments) {
+                                   std::vector<std::string> arguments) {
+  if (const auto option = std::ranges::find(arguments, "--kernel"); arguments.end() - option > 1)
+    option[1] = kernel_name_for_users(option[1]);
   std::string out;
   for (const auto& [name, value] : night.command(row, {}, {}).env)
     if (row.variables.contains(name) && !value.empty())
@@ -110,7 +112,7 @@ void Investigations::add_compile_error(const Configuration& row) {
   one.night = night_.name();
   one.row = row;
   one.finding.summary = error[0];
-  one.command = command_with_variables(night_, row, {"build", row.kernel()});
+  one.command = command_with_variables(night_, row, {"build", kernel_name_for_users(row.kernel())});
   one.search.is_for_build = true;
   one.search.good.commit = good;
   one.search.bad.commit = error[1];

@@ -144,7 +144,8 @@ ChildResult build_in_root(Night& night, const Configuration& row, const fs::path
     // Tables of earlier releases list the variants, which are among the builds for the cases.
     if (word == "servers" || word == "variants") continue;
     ChildResult result =
-        build(word, {"build", word.starts_with("image:") ? word.substr(word.find(':') + 1) : word});
+        build(kernel_name_for_users(word),
+              {"build", word.starts_with("image:") ? word.substr(word.find(':') + 1) : word});
     if (result.code != 0) return result;
     // The link has another name if the kernel is given as a path or a version. `o2lab build` prints its
     // target.
