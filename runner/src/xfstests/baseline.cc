@@ -90,6 +90,16 @@ bool is_failure_in_baseline(const XfstestsBaseline& baseline, const XfstestName&
   });
 }
 
+XfstestsBaseline with_unstable_entries(XfstestsBaseline outcomes, const XfstestsBaseline& baseline) {
+  for (auto& [name, outcome] : outcomes)
+    if (const auto entry = baseline.find(name);
+        entry != baseline.end() && entry->second.kind == OutcomeKind::fail &&
+        entry->second.note.starts_with(kUnstableXfstestNote) &&
+        (outcome.kind == OutcomeKind::pass || is_failure_in_baseline(baseline, name, outcome)))
+      outcome = entry->second;
+  return outcomes;
+}
+
 XfstestChange change_from_baseline(const XfstestsBaseline& baseline, const XfstestName& name,
                                    const XfstestOutcome& outcome) {
   const auto entry = baseline.find(name);
@@ -99,8 +109,12 @@ XfstestChange change_from_baseline(const XfstestsBaseline& baseline, const Xfste
   if (before == OutcomeKind::skip)
     return outcome.kind == OutcomeKind::skip ? XfstestChange::none : XfstestChange::unknown;
   if (outcome.kind == OutcomeKind::skip) return XfstestChange::not_run;
-  if (outcome.kind == OutcomeKind::pass)
-    return before == OutcomeKind::pass ? XfstestChange::none : XfstestChange::fixed;
+  if (outcome.kind == OutcomeKind::pass) {
+    if (before == OutcomeKind::pass) return XfstestChange::none;
+    // A pass is no evidence of a fix if the test has failed only sometimes.
+    return entry->second.note.starts_with(kUnstableXfstestNote) ? XfstestChange::unknown
+                                                                : XfstestChange::fixed;
+  }
   return is_failure_in_baseline(baseline, name, outcome) ? XfstestChange::none : XfstestChange::broken;
 }
 

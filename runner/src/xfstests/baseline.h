@@ -22,6 +22,9 @@ struct XfstestOutcome {
   bool operator==(const XfstestOutcome&) const = default;
 };
 
+/// Starts the note of a test that passes only sometimes.
+inline constexpr std::string_view kUnstableXfstestNote = "unstable:";
+
 /// Returns nothing if the test has not run to an outcome: after an interrupt or an infrastructure error.
 std::optional<XfstestOutcome> outcome_of_xfstest(const CaseResult& result);
 
@@ -36,6 +39,10 @@ std::string format_xfstests_baseline(const XfstestsBaseline& baseline, const std
 /// True if the test has failed, and the baseline lists a failure with all of its symptoms.
 bool is_failure_in_baseline(const XfstestsBaseline& baseline, const XfstestName& name,
                             const XfstestOutcome& outcome);
+
+/// Returns `outcomes`, with the entry of `baseline` for each unstable failure whose test has passed or failed
+/// as listed. One run shows only one of its outcomes, so it would be too strict as the next baseline.
+XfstestsBaseline with_unstable_entries(XfstestsBaseline outcomes, const XfstestsBaseline& baseline);
 
 enum class XfstestChange {
   none,     ///< the outcome is that of the baseline

@@ -7,6 +7,7 @@
 
 #include "base/count_text.h"
 #include "base/pattern.h"
+#include "base/strings.h"
 
 namespace o2lab {
 
@@ -171,8 +172,9 @@ XfstestsBaseline outcomes_of_xfstests(const std::vector<CaseResult>& results) {
   for (const auto& [name, runs] : runs_by_xfstest(results)) {
     if (runs.outcomes.empty()) continue;
     XfstestOutcome& outcome = out[name] = runs.worst();
-    if (std::ranges::count(runs.outcomes, outcome.kind, &XfstestOutcome::kind) != std::ssize(runs.outcomes))
-      outcome.note.insert(0, "unstable: ");
+    if (outcome.kind != Kind::pass &&
+        std::ranges::count(runs.outcomes, Kind::pass, &XfstestOutcome::kind) > 0)
+      outcome.note = trimmed(fmt::format("{} {}", kUnstableXfstestNote, outcome.note));
   }
   return out;
 }

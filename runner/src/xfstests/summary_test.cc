@@ -57,6 +57,29 @@ TEST(XfstestsBaseline, SurvivesItsFile) {
   EXPECT_EQ(parse_xfstests_baseline(format_xfstests_baseline(baseline, "Linux"), "file"), baseline);
 }
 
+TEST(XfstestsBaseline, APassDoesNotFixAnUnstableTest) {
+  const XfstestsBaseline baseline = outcomes_of_xfstests({failed("001"), passed("001"), failed("002")});
+  const auto change_of = [&](const CaseResult& result) {
+    return change_from_baseline(baseline, split_xfstest_name(result.name),
+                                outcome_of_xfstest(result).value());
+  };
+  EXPECT_EQ(change_of(passed("001")), XfstestChange::unknown);
+  EXPECT_EQ(change_of(failed("001")), XfstestChange::none);
+  EXPECT_EQ(change_of(failed("001", "worse\n")), XfstestChange::broken);
+  EXPECT_EQ(change_of(passed("002")), XfstestChange::fixed);
+}
+
+TEST(XfstestsBaseline, TheNextBaselineKeepsAnUnstableTestUnlessItFailsDifferently) {
+  const XfstestsBaseline baseline = outcomes_of_xfstests(
+      {failed("001"), passed("001"), failed("002"), timed_out("002"), timed_out("003"), passed("003")});
+  for (const CaseResult& result : {passed("001"), failed("001")})
+    EXPECT_EQ(with_unstable_entries(outcomes_of_xfstests({result}), baseline).begin()->second,
+              baseline.begin()->second);
+  const XfstestsBaseline others =
+      outcomes_of_xfstests({failed("001", "worse\n"), passed("002"), passed("003")});
+  EXPECT_EQ(with_unstable_entries(others, baseline), others);
+}
+
 TEST(XfstestsBaseline, ExcusesOnlyTheSameFailure) {
   const XfstestsBaseline baseline = outcomes_of_xfstests({failed("001"), timed_out("002")});
   EXPECT_TRUE(is_known(baseline, failed("001")));

@@ -185,7 +185,8 @@ Strategy::Conclusion XfstestsStrategy::conclude(WorkerPool& pool) {
                   arguments_.compares_with_unpatched ? "runs on the unpatched kernel, and " : "",
                   baseline_.name, xfstests_summary(run.cases, outcomes));
   out.files["xfstests.txt"] = summary;
-  out.files["xfstests.tsv"] = format_xfstests_baseline(outcomes_of_xfstests(run.cases), kernel);
+  out.files["xfstests.tsv"] = format_xfstests_baseline(
+      with_unstable_entries(outcomes_of_xfstests(run.cases), baseline_.outcomes), kernel);
   out.text = "\n" + summary;
   return out;
 }
