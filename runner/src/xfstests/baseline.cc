@@ -26,6 +26,10 @@ std::string as_baseline_field(const std::string& text) {
   return field;
 }
 
+bool is_unstable_failure(const XfstestOutcome& outcome) {
+  return outcome.kind == OutcomeKind::fail && outcome.note.starts_with(kUnstableXfstestNote);
+}
+
 }  // namespace
 
 std::optional<XfstestOutcome> outcome_of_xfstest(const CaseResult& result) {
@@ -93,8 +97,7 @@ bool is_failure_in_baseline(const XfstestsBaseline& baseline, const XfstestName&
 XfstestsBaseline with_unstable_entries(XfstestsBaseline outcomes, const XfstestsBaseline& baseline) {
   for (auto& [name, outcome] : outcomes)
     if (const auto entry = baseline.find(name);
-        entry != baseline.end() && entry->second.kind == OutcomeKind::fail &&
-        entry->second.note.starts_with(kUnstableXfstestNote) &&
+        entry != baseline.end() && is_unstable_failure(entry->second) &&
         (outcome.kind == OutcomeKind::pass || is_failure_in_baseline(baseline, name, outcome)))
       outcome = entry->second;
   return outcomes;
@@ -112,8 +115,7 @@ XfstestChange change_from_baseline(const XfstestsBaseline& baseline, const Xfste
   if (outcome.kind == OutcomeKind::pass) {
     if (before == OutcomeKind::pass) return XfstestChange::none;
     // A pass is no evidence of a fix if the test has failed only sometimes.
-    return entry->second.note.starts_with(kUnstableXfstestNote) ? XfstestChange::unknown
-                                                                : XfstestChange::fixed;
+    return is_unstable_failure(entry->second) ? XfstestChange::unknown : XfstestChange::fixed;
   }
   return is_failure_in_baseline(baseline, name, outcome) ? XfstestChange::none : XfstestChange::broken;
 }
