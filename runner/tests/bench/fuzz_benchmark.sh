@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Measures how well `o2lab fuzz` finds bugs that are already understood (lab/docs/fuzzing.md, "Benchmark").
-# Usage: fuzz_benchmark.sh unpatched [TIME]           search stock@none, by default for 1h, and print the table of that run
+# Measures how well `o2lab fuzz` finds bugs that are already understood (lab/docs/dev/fuzzer.md, "Benchmark").
+# Usage: fuzz_benchmark.sh unpatched [TIME]           search patched@none, by default for 1h, and print the table of that run
 #        fuzz_benchmark.sh planted [TIME [DEFECT…]]   search each planted defect up to its first finding, by default for 5m
-#        fuzz_benchmark.sh table RUN_DIR              print the table of an earlier run on stock@none
+#        fuzz_benchmark.sh table RUN_DIR              print the table of an earlier run on patched@none
 # SEED selects the programs and the sample of ten defects. O2LAB is the program, and JOBS the number of labs.
 set -euo pipefail
 
@@ -61,7 +61,9 @@ print_table() {
   local run=$1 name length program fix reports=0 short=0 confirmed=0 attributed=0
   local -A found=()
   while read -r name length program; do
-    fix=$(fix_of "$program")
+    # A program that did not shrink contains the operations of many expressions by chance.
+    fix=-
+    ((length > 10)) || fix=$(fix_of "$program")
     printf '%-4s %4d operations  %s\n' "$fix" "$length" "$name"
     reports=$((reports + 1)) short=$((short + (length <= 10)))
     if grep -q '^Status: .*confirmed on new nodes' "$run/findings/$name/report.txt"; then confirmed=$((confirmed + 1)); fi
