@@ -63,9 +63,9 @@ print_table() {
   while read -r name length program; do
     # A program that did not shrink contains the operations of many expressions by chance.
     fix=-
-    ((length > 10)) || fix=$(fix_of "$program")
+    if ((length <= 10)); then fix=$(fix_of "$program") short=$((short + 1)); fi
     printf '%-4s %4d operations  %s\n' "$fix" "$length" "$name"
-    reports=$((reports + 1)) short=$((short + (length <= 10)))
+    reports=$((reports + 1))
     if grep -q '^Status: .*confirmed on new nodes' "$run/findings/$name/report.txt"; then confirmed=$((confirmed + 1)); fi
     [[ $fix == - ]] || found[$fix]=1 attributed=$((attributed + 1))
   done < <(jq -r '.bugs[] | (.shrunk.program | rtrimstr("\n") | split("\n")) as $lines |
