@@ -112,6 +112,8 @@ class Expander {
     // A sync promises nothing about a write that has not completed.
     if (crashes() && (a.kind == Op::fsync || b.kind == Op::fsync)) return false;
     if (!uses(Op::link, Op::rename) && (files_of(a) & files_of(b)) == 0) return true;
+    // The order decides which of the appended ranges a later sync of one node covers.
+    if (crashes() && a.kind == Op::append && b.kind == Op::append) return false;
     return commute_on_one_file(a, b);
   }
 

@@ -26,7 +26,9 @@ bool FuzzModel::is_valid_clone(const ModelInode& inode, const ModelInode& source
 
 /// A defragmentation that may move parts of an extent needs no large piece of free space.
 bool FuzzModel::must_defragment(const ModelInode& inode) const {
-  const bool starts_in_file = call_.offset == 0 || (inode.data_is_known && call_.offset <= inode.size());
+  // A concurrent call may extend the file only after the defragmentation has looked at the size.
+  const bool is_size_known = inode.data_is_known && !is_concurrent_;
+  const bool starts_in_file = call_.offset == 0 || (is_size_known && call_.offset <= inode.size());
   return has_ocfs2_guarantees_ && call_.kind == Op::defragment && call_.byte != 0 && starts_in_file;
 }
 

@@ -65,6 +65,14 @@ TEST(FuzzModelGuarantees, APartialDefragmentationAndAFewXattrsMustSucceed) {
   EXPECT_EQ(symptom_of("node1 set-xattr a count=16 stride=1\n" + xattr, ENOSPC), "");
 }
 
+TEST(FuzzModelGuarantees, ADefragmentationMayOvertakeTheCallThatExtendsTheFile) {
+  const std::string extend = "node2 truncate a size=20000";
+  const std::string defragment = "\nnode1 defragment a length=9 partial=1 offset=";
+  EXPECT_EQ(symptom_of(extend + " &" + defragment + "8192", EINVAL), "");
+  EXPECT_EQ(symptom_of(extend + " &" + defragment + "0", EINVAL), "defragment-fails-EINVAL");
+  EXPECT_EQ(symptom_of(extend + defragment + "8192", EINVAL), "defragment-fails-EINVAL");
+}
+
 TEST(FuzzModelGuarantees, TheHandleOfADeletedAndClosedFileMustBeStale) {
   const std::string deleted =
       "node1 fsync a\nnode2 fsync a\nnode1 save-handle a\nnode1 unlink a keep-open=1\n";

@@ -118,6 +118,12 @@ TEST(FuzzProgram, CallsOverlapOnlyIfTheyCommute) {
   EXPECT_EQ(calls_of("node1 stat a &\nnode1 list-files"), "stat1 list-files1 ");
 }
 
+TEST(FuzzProgram, AppendsDoNotOverlapBeforeACrash) {
+  const std::string appends = "node1 append a length=1 byte=1 &\nnode2 append a length=1 byte=1\n";
+  EXPECT_EQ(calls_of(appends), "open1* open2* append1* append2* ");
+  EXPECT_THAT(calls_of(appends + "node1 kill"), testing::HasSubstr("open1 append1 open2 append2 "));
+}
+
 TEST(FuzzProgram, FileContentsKeepRunsAndForgetTruncatedData) {
   FileContents file;
   file.write({10, 30, 1});
