@@ -96,7 +96,7 @@ search_planted() {
   for defect in "${defects[@]}"; do
     fuzz "$results/$defect" --kernel "stock@$defect" --time "$time" --until-fail
     jq -r --arg defect "$defect" --arg cpu "$cpu" \
-      '"\($defect): \(.bugs[0].name // "not found"), after \(.counters.programs) programs; \($cpu) CPU s with the build"' \
+      '"\($defect): \([.bugs[].name] | join(" and ") | sub("^$"; "not found")), after \(.counters.programs) programs; \($cpu) CPU s with the build"' \
       "$results/$defect/latest/fuzz.json"
   done
 }
