@@ -229,7 +229,7 @@ std::string FuzzStrategy::counters_text() const {
     out += fmt::format("avoided   {} programs omitted the trigger of {}\n", counters.steered_programs,
                        fmt::join(avoided, ", "));
   if (counters.unchecked_volumes > 0)
-    out += fmt::format("no fsck   on {} of {} volumes, because of an earlier failure\n",
+    out += fmt::format("no fsck   on {} of {} volumes, because of an earlier failure or an abort of fsck\n",
                        counters.unchecked_volumes, counters.volumes);
   std::set<std::string> unshrunk;
   for (const FuzzSuspect& suspect : state_.suspects) unshrunk.insert(suspect.finding.symptom);

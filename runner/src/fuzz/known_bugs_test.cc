@@ -153,20 +153,26 @@ TEST(KnownFuzzBugs, WrongTimeBelongsToTheCallThatHadToSetIt) {
   EXPECT_FALSE(is_known("clone", "punch"));
 }
 
-TEST(KnownFuzzBugs, FsckMiscountsOnlyAFileThatHasAClusterTwice) {
-  const KnownFuzzBug known =
-      known_fuzz_bugs_of({load_bug(repository_root(), "fsck-aborts-after-dedupe", BugReferences::unchecked)})
-          .back();
-  const auto is_known = [&](const std::string& target, int count) {
-    return known.matches(
-        parse_fuzz_program("volume ocfs2\nnode1 write a length=24576\nnode1 reflink b source=a\n"
-                           "node1 clone-range " +
-                           target + " source=a offset=28672 length=4096 from=4096"),
-        {"fsck-REFCOUNT_COUNT_INVALID", fmt::format("have {} refcount while there are 2 files", count)});
+TEST(KnownFuzzBugs, AbortOfFsckIsKnownOnlyByItsCause) {
+  const std::vector<KnownFuzzBug> bugs =
+      known_fuzz_bugs_of({load_bug(repository_root(), "fsck-aborts-after-dedupe", BugReferences::unchecked)});
+  const FuzzProgram program = parse_fuzz_program(
+      "volume ocfs2\nnode1 write a length=24576\nnode1 reflink b source=a\n"
+      "node1 clone-range b source=a offset=28672 length=4096 from=4096");
+  const auto is_known = [&](const std::string& symptom, const std::string& detail) {
+    return std::ranges::any_of(bugs, [&](const KnownFuzzBug& one) {
+      return one.matches(program, {symptom, detail});
+    });
   };
-  EXPECT_TRUE(is_known("b", 3));
-  EXPECT_FALSE(is_known("b", 1));
-  EXPECT_FALSE(is_known("s/c", 4));
+  for (const char* symptom : {"fsck-fails", "fsck-CHECK_ABORTED"}) {
+    EXPECT_TRUE(is_known(symptom, "fsck.ocfs2 has miscounted the 3 references to cluster 3603"));
+    EXPECT_TRUE(
+        is_known(symptom, "fsck.ocfs2: refcount.c:446: refcount_extent_insert: Assertion `0' failed."));
+    EXPECT_FALSE(
+        is_known(symptom, "Attempt to write to filesystem opened read-only while performing pass 1"));
+  }
+  // A reference that the kernel has leaked gives this report.
+  EXPECT_FALSE(is_known("fsck-REFCOUNT_COUNT_INVALID", "have 3 refcount while there are 2 files"));
 }
 
 TEST(KnownFuzzBugs, MistakesAreRefusedWithTheirLine) {

@@ -323,6 +323,9 @@ void LabFuzzTarget::check_with_fsck(std::vector<FuzzFinding>& findings) {
       else if (codes.insert(match->groups[1]).second)
         findings.push_back({"fsck-" + match->groups[1], match->groups[2]});
     }
+  // Only its cause tells a known abort from a new one.
+  for (FuzzFinding& finding : findings)
+    if (finding.symptom == "fsck-CHECK_ABORTED") finding.detail += ": " + result.last_fsck_lines;
   if (!result.damage.empty() && codes.empty() && !has_excused_line)
     findings.push_back({"fsck-fails", shorten_to_end(result.damage, 600)});
   if (!result.crash_inconsistencies.empty() && !has_crashed_)

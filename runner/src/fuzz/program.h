@@ -54,6 +54,8 @@ struct FuzzFinding {
 
   std::string text() const { return symptom + ": " + detail; }
   bool is_wrong_time() const { return is_wrong_time_symptom(symptom); }
+  /// On OCFS2, these symptoms mean that fsck has not checked the whole volume. Only the detail has the cause.
+  bool is_abort_of_fsck() const { return symptom == "fsck-fails" || symptom == "fsck-CHECK_ABORTED"; }
   bool operator==(const FuzzFinding&) const = default;
 };
 

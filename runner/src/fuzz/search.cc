@@ -182,9 +182,10 @@ class FuzzSearch {
       progress(fmt::format("volume {}", number));
     }
     // The test for a known bug may have replaced the volume.
-    if (!runner_.can_check() || runner_.volume_count() != volumes_before + 1)
-      ++job_.counters.unchecked_volumes;
+    const bool can_check = runner_.can_check() && runner_.volume_count() == volumes_before + 1;
     const std::vector<FuzzFinding> findings = runner_.finish_volume(true);
+    if (!can_check || (volume.is_ocfs2() && std::ranges::any_of(findings, &FuzzFinding::is_abort_of_fsck)))
+      ++job_.counters.unchecked_volumes;
     triage(runner_.history(), findings);
     return count;
   }
@@ -256,7 +257,8 @@ class FuzzSearch {
                (has_trigger_test(suspect) || !known.matches(suspect.history, suspect.finding));
       };
       // The numbers in a message of fsck become those of a known bug only when the program is small.
-      if (finding.symptom.starts_with("fsck-") || std::ranges::none_of(job_.known, is_other_bug))
+      if ((finding.symptom.starts_with("fsck-") && !finding.is_abort_of_fsck()) ||
+          std::ranges::none_of(job_.known, is_other_bug))
         return finding;
     }
     return std::nullopt;

@@ -34,7 +34,7 @@ struct FuzzCounters {
   /// programs.
   std::map<std::string, int64_t> avoided = {};
   int64_t steered_programs = 0;
-  int64_t unchecked_volumes = 0;  ///< fsck did not run, because of an earlier failure
+  int64_t unchecked_volumes = 0;  ///< fsck did not run because of an earlier failure, or has aborted
   FuzzCounters& operator+=(const FuzzCounters& other);
 };
 

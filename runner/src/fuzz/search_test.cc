@@ -202,6 +202,32 @@ TEST(FuzzSearch, CountsTheVolumesThatAKnownErrorLeavesUnchecked) {
   EXPECT_EQ(job.counters.unchecked_volumes, job.counters.volumes);
 }
 
+/// fsck aborts with a new cause after a truncate and a flock, and with an old one after a flock alone.
+class AbortingFsckTarget : public HostFuzzTarget {
+ public:
+  AbortingFsckTarget() {
+    tamper = [this](const FuzzOperation& call, FuzzCallResult&) { kinds_.insert(call.kind); };
+  }
+  std::vector<FuzzFinding> finish_volume(bool check) override {
+    const std::set<Op> kinds = std::exchange(kinds_, {});
+    if (!check || !kinds.contains(Op::flock)) return {};
+    return {{"fsck-fails", kinds.contains(Op::truncate) ? "new" : "old"}};
+  }
+
+ private:
+  std::set<Op> kinds_;
+};
+
+TEST(FuzzSearch, AKnownAbortOfFsckNeitherHidesANewOneNorCountsAsACheck) {
+  AbortingFsckTarget target;
+  const KnownFuzzBug known{.bug = "old", .file_system = "ocfs2", .symptom = "fsck-fails", .detail = "old"};
+  FuzzJob job = small_job({known});
+  run_fuzz_job(target, job, small_search());
+  ASSERT_THAT(job.shrunk, SizeIs(1));
+  EXPECT_EQ(job.shrunk[0].finding.detail, "new");
+  EXPECT_GT(job.counters.unchecked_volumes, 0);
+}
+
 TEST(FuzzSearch, AHangOfACandidateIsAFindingToo) {
   BuggyTarget target({Op::flock}, true);
   const FuzzProgram program = parse_fuzz_program("volume ocfs2\nnode1 flock a level=1");

@@ -55,6 +55,9 @@ struct VolumeCheckResult {
   /// GFS2 only: known inconsistencies that a node's death can leave. They are tolerated after a journal
   /// replay, and count as damage otherwise.
   std::string crash_inconsistencies{};
+  /// OCFS2 only: the end of fsck's output, which tells a known abort from others after CHECK_ABORTED. It is
+  /// not part of `damage`, because the record of a bug of fsck would then match any damage before the abort.
+  std::string last_fsck_lines{};
 };
 /// Name of the audit that reports VolumeCheckResult::orphans.
 inline constexpr const char* kDeletedFilesAuditName = "deleted_files_gone";

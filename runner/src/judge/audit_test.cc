@@ -73,27 +73,31 @@ TEST_F(AuditFsck, FindsDamageAlthoughFsckExitsWithZero) {
   EXPECT_THAT(check_volume(disk_.path()).damage, testing::HasSubstr("[CLUSTER_ALLOC_BIT] Cluster 960"));
 }
 
-std::string damage_when_fsck_aborts_after(const std::string& line, const fs::path& dir,
-                                          const fs::path& image) {
+VolumeCheckResult check_when_fsck_aborts_after(const std::string& line, const fs::path& dir,
+                                               const fs::path& image) {
   const fs::path fsck = dir / "fsck.ocfs2";
   write_file(fsck, "#!/bin/sh\necho '" + line + "'\necho 'Assertion failed' >&2\nexit 8\n");
   fs::permissions(fsck, fs::perms::owner_all);
   const char* path = std::getenv("PATH");
   const std::string old_path = path == nullptr ? "" : path;
   ::setenv("PATH", (dir.native() + ":" + old_path).c_str(), 1);
-  std::string damage = check_volume(image).damage;
+  VolumeCheckResult result = check_volume(image);
   ::setenv("PATH", old_path.c_str(), 1);
-  return damage;
+  return result;
 }
 
 TEST_F(AuditFsck, ReportsAnAbortBesideTheDamage) {
-  EXPECT_THAT(damage_when_fsck_aborts_after("[INODE_COUNT] Inode 523", dir_.path(), disk_.path()),
+  const VolumeCheckResult result =
+      check_when_fsck_aborts_after("[INODE_COUNT] Inode 523", dir_.path(), disk_.path());
+  EXPECT_THAT(result.damage,
               testing::HasSubstr("[INODE_COUNT] Inode 523\n[CHECK_ABORTED] fsck.ocfs2 ended early: exit 8"));
+  EXPECT_THAT(result.damage, testing::Not(testing::HasSubstr("Assertion failed")));
+  EXPECT_THAT(result.last_fsck_lines, testing::EndsWith("Assertion failed"));
 }
 
 TEST_F(AuditFsck, DoesNotBlameAnAbortOnAFalsePositive) {
   const std::string damage =
-      damage_when_fsck_aborts_after("[INODE_ORPHANED] Inode 523", dir_.path(), disk_.path());
+      check_when_fsck_aborts_after("[INODE_ORPHANED] Inode 523", dir_.path(), disk_.path()).damage;
   EXPECT_THAT(damage, testing::HasSubstr("Assertion failed"));
   EXPECT_THAT(damage, testing::Not(testing::HasSubstr("INODE_ORPHANED")));
 }

@@ -33,14 +33,9 @@ bool has_only_unwritten_extents_past_eof(const std::string& stat, uint64_t size,
   constexpr unsigned kUnwritten = 1;  // OCFS2_EXT_UNWRITTEN
   const uint64_t clusters_of_size = (size + (1ULL << cluster_bits) - 1) >> cluster_bits;
   bool has_extent_past_eof = false;
-  for (const std::string& line : split_lines(stat)) {
-    uint64_t offset = 0, clusters = 0;
-    unsigned flags = 0;
-    // The columns of a leaf are index, offset, clusters, block and flags.
-    if (std::sscanf(line.c_str(), " %*u %" SCNu64 " %" SCNu64 " %*u 0x%x", &offset, &clusters, &flags) != 3 ||
-        offset + clusters <= clusters_of_size)
-      continue;
-    if ((flags & kUnwritten) == 0) return false;
+  for (const ListedExtent& extent : extents_of(stat)) {
+    if (extent.offset + extent.clusters <= clusters_of_size) continue;
+    if ((extent.flags & kUnwritten) == 0) return false;
     has_extent_past_eof = true;
   }
   return has_extent_past_eof;

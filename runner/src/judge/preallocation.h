@@ -4,17 +4,15 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <string>
+
+#include "judge/debugfs_extents.h"
 
 namespace o2lab {
 
 /// Makes all later checks of volumes in this process accept unwritten extents past EOF. They are damage by
 /// default, because a failed write can leave them too.
 void accept_preallocation_past_eof();
-
-/// Runs a request of debugfs.ocfs2 on the volume, and returns its output.
-using DebugfsQuery = std::function<std::string(const std::string& request)>;
 
 /// Removes the lines that accept_preallocation_past_eof() accepts from the output of fsck.ocfs2.
 std::string without_accepted_preallocation(const std::string& fsck_output, const DebugfsQuery& debugfs);

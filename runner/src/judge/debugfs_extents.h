@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Reads the extents of a file from the output of debugfs.ocfs2.
+#pragma once
+
+#include <cinttypes>
+#include <cstdio>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "base/strings.h"
+
+namespace o2lab {
+
+/// Runs a request of debugfs.ocfs2 on the volume, and returns its output.
+using DebugfsQuery = std::function<std::string(const std::string& request)>;
+
+struct ListedExtent {
+  uint64_t offset = 0;  ///< in clusters
+  uint64_t clusters = 0;
+  uint64_t block = 0;
+  unsigned flags = 0;
+};
+
+/// Returns the leaves of the extent tree in the output of `stat`.
+inline std::vector<ListedExtent> extents_of(const std::string& stat) {
+  std::vector<ListedExtent> out;
+  for (const std::string& line : split_lines(stat))
+    // Each line starts with its index, and only a leaf has flags.
+    if (ListedExtent one; std::sscanf(line.c_str(), " %*u %" SCNu64 " %" SCNu64 " %" SCNu64 " 0x%x",
+                                      &one.offset, &one.clusters, &one.block, &one.flags) == 4)
+      out.push_back(one);
+  return out;
+}
+
+}  // namespace o2lab
