@@ -28,7 +28,8 @@ trap 'rm -rf "$scratch"' EXIT
 for archive in "${archives[@]}"; do
   rm -rf "$scratch/one" "$scratch/raw"
   mkdir -p "$scratch/raw" "$scratch/one"
-  tar -xzf "$archive" -C "$scratch/raw"
+  # The clock of a node may be ahead of the host's, and tar would warn about each file.
+  tar --touch -xzf "$archive" -C "$scratch/raw"
   # The archive has the counters below the absolute path of the build directory.
   root=$(find "$scratch/raw" -type d -path '*/fs/ocfs2' -print -quit)
   [[ -n $root ]] || continue
