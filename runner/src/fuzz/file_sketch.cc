@@ -25,8 +25,6 @@ void FuzzFileSketch::apply(const FuzzOperation& one) {
   if (one.kind == Op::link && !file) file = source;
   if (one.kind == Op::reflink && !file && source) file = std::make_shared<File>(File{source->size});
   if (!file) return;
-  file->users.insert(one.node);
-  if (one.has(kHasSource) && source) source->users.insert(one.node);
   if (one.kind == Op::clone) file->size = std::max(file->size, size_of(one.source));
   if (one.kind == Op::truncate || one.kind == Op::open_truncate) file->size = one.offset;
   if (one.kind == Op::append || one.kind == Op::direct_append) file->size += one.length;
@@ -49,8 +47,6 @@ std::vector<std::string> FuzzFileSketch::circumstances_of(const FuzzOperation& o
     out.emplace_back(kPartialCluster);
   if ((one.has(kShares) || one.kind == Op::copy_range) && source_size > 0 && source_size < block_)
     out.emplace_back(kSmallSource);
-  if (exists(one.file) && files_.at(one.file)->users.size() > files_.at(one.file)->users.count(one.node))
-    out.emplace_back(kUsedElsewhere);
   return out;
 }
 

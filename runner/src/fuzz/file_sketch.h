@@ -13,7 +13,6 @@ namespace o2lab {
 inline constexpr const char* kPastEof = "past-eof";
 inline constexpr const char* kPartialCluster = "partial-cluster";
 inline constexpr const char* kSmallSource = "small-source";
-inline constexpr const char* kUsedElsewhere = "used-elsewhere";
 
 class FuzzFileSketch {
  public:
@@ -29,7 +28,6 @@ class FuzzFileSketch {
  private:
   struct File {
     int64_t size = 0;
-    std::set<int> users = {};  ///< node numbers
   };
 
   const int64_t block_, cluster_;

@@ -26,6 +26,15 @@ int64_t last_start_of(const FuzzOperation& one) {
   return one.offset + (one.count - 1) * one.stride;
 }
 
+/// Returns whether a whole page past EOF lies before a start of the operation, in the same cluster.
+bool skips_page_past_eof(const FuzzOperation& one, int64_t size, int64_t cluster) {
+  for (int64_t i = 0; i < one.count; ++i) {
+    const int64_t page = (one.offset + i * one.stride) / kPageBytes * kPageBytes;
+    if (page % cluster != 0 && page - kPageBytes >= size) return true;
+  }
+  return false;
+}
+
 int64_t size_after(const FuzzOperation& one, int64_t size, int64_t source_size) {
   if (one.kind == Op::truncate || one.kind == Op::open_truncate) return last_start_of(one);
   if (appends(one)) return size + one.count * one.length;
@@ -59,6 +68,7 @@ void FuzzHazards::change_names(const FuzzOperation& one) {
     source->is_shared = true;
     file = std::make_shared<File>(*source);
     file->movers.clear();
+    file->users.clear();
   }
   std::erase_if(descriptors_, [&](const auto& descriptor) {
     const auto [node, name] = descriptor.first;
@@ -106,6 +116,9 @@ void FuzzHazards::apply(const FuzzOperation& one) {
   const FilePtr file = one.has(kNamesFile) ? find(one, one.file) : nullptr;
   if (!file) return;
   const FilePtr source = copies_range(one) ? find(one, one.source) : std::make_shared<File>();
+  file->users.insert(one.node);
+  if (const FilePtr used = one.has(kHasSource) ? find(one, one.source) : nullptr)
+    used->users.insert(one.node);
   if (one.kind == Op::preallocate && last_start_of(one) + one.length > file->min_size())
     file->has_space_past_eof = true;
   if (one.concurrent) sizes_before_group_[file].insert(file->sizes.begin(), file->sizes.end());
@@ -150,7 +163,8 @@ bool FuzzHazards::is_unaligned_clone(const FuzzOperation& one, const File& file,
   });
 }
 
-std::vector<std::string> FuzzHazards::conditions_of(const FuzzOperation& one) const {
+std::vector<std::string> FuzzHazards::conditions_of(const FuzzOperation& one,
+                                                    std::span<const FuzzOperation> later) const {
   if (!one.has(kNamesFile)) return {};
   static const File new_file;
   const FilePtr found = find(one, one.file),
@@ -159,6 +173,14 @@ std::vector<std::string> FuzzHazards::conditions_of(const FuzzOperation& one) co
   File file = found ? *found : new_file;
   if (const auto earlier = sizes_before_group_.find(found); earlier != sizes_before_group_.end())
     file.sizes.insert(earlier->second.begin(), earlier->second.end());
+  const auto is_this_file = [&](const FuzzOperation& other, int name) {
+    return found ? find(other, name) == found : name == one.file;
+  };
+  // A concurrent group opens its files before any of its changes.
+  for (size_t i = 0; i < later.size() && (i == 0 ? one : later[i - 1]).concurrent; ++i)
+    if ((later[i].has(kNamesFile) && is_this_file(later[i], later[i].file)) ||
+        (later[i].has(kHasSource) && is_this_file(later[i], later[i].source)))
+      file.users.insert(later[i].node);
   const bool has_inline_data = !volume_.has("noinline-data");
   const bool ends_in_page =
       std::ranges::any_of(file.sizes, [](int64_t size) { return size % kPageBytes != 0; });
@@ -175,6 +197,7 @@ std::vector<std::string> FuzzHazards::conditions_of(const FuzzOperation& one) co
       {"deletes", (one.kind == Op::unlink || one.kind == Op::rename) && found && found != found_source &&
                       std::ranges::count(names_, found) == 1},
       {"gap", may_extend(one) && last_start_of(one) > file.min_size()},
+      {"head-page", may_extend(one) && skips_page_past_eof(one, file.min_size(), volume_.cluster)},
       {"inline-source", one.has(kHasSource) && has_inline_data && source.min_size() < volume_.block},
       {"inline-target", has_inline_data && file.min_size() < volume_.block},
       {"many-xattrs", sets_xattr && (std::ssize(file.xattrs) + one.count) * kMaxXattrBytes > volume_.block},
@@ -188,7 +211,8 @@ std::vector<std::string> FuzzHazards::conditions_of(const FuzzOperation& one) co
       {"shared", file.is_shared},
       {"stale-size", descriptors_.contains({one.node, one.file}) && file.stale_nodes.contains(one.node)},
       {"tail-page", ends_in_page || (one.count > 1 && splits_page)},
-      {"unaligned", copies_range(one) && is_unaligned_clone(one, file, source)}};
+      {"unaligned", copies_range(one) && is_unaligned_clone(one, file, source)},
+      {"used-elsewhere", file.users.size() > file.users.count(one.node)}};
   std::vector<std::string> out;
   for (const auto& [name, applies] : all)
     if (applies) out.emplace_back(name);

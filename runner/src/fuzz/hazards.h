@@ -6,6 +6,7 @@
 
 #include <map>
 #include <memory>
+#include <span>
 
 #include "fuzz/program.h"
 
@@ -16,14 +17,17 @@ class FuzzHazards {
   explicit FuzzHazards(FuzzVolume volume) : volume_(std::move(volume)) {}
 
   void apply(const FuzzOperation& one);
-  /// Returns the conditions under which `one` may run next, in alphabetical order.
-  std::vector<std::string> conditions_of(const FuzzOperation& one) const;
+  /// Returns the conditions under which `one` may run next, in alphabetical order. `later` are the
+  /// operations that follow it in the program.
+  std::vector<std::string> conditions_of(const FuzzOperation& one,
+                                         std::span<const FuzzOperation> later) const;
 
  private:
   struct File {
     std::set<int64_t> sizes = {0};  ///< the possible sizes
     bool is_shared = false, has_unwritten = false, has_space_past_eof = false;
     bool may_have_clusters = false;
+    std::set<int> users = {};        ///< the nodes that have used the file
     std::set<int> stale_nodes = {};  ///< the nodes that may have cached an earlier size
     std::set<int> movers = {};       ///< the nodes that may have cached pages of moved unwritten extents
     std::set<int64_t> xattrs = {};

@@ -53,12 +53,14 @@ struct OperationPattern {
         compiled.get(settings, [](const std::string& text) { return std::make_shared<const Pattern>(text); });
     FuzzFileSketch files(program.volume);
     FuzzHazards hazards(program.volume);
+    std::span<const FuzzOperation> later = program.operations;
     for (const FuzzOperation& one : program.operations) {
+      later = later.subspan(1);
       if (has_name_of(one)) {
         const std::string line =
             fmt::format("{} {}", text_of(one), fmt::join(files.circumstances_of(one), " "));
         if (pattern->find_first(line) ||
-            pattern->find_first(fmt::format("{}", fmt::join(hazards.conditions_of(one), " "))))
+            pattern->find_first(fmt::format("{}", fmt::join(hazards.conditions_of(one, later), " "))))
           continue;
       }
       files.apply(one);
@@ -235,9 +237,7 @@ KnownFuzzBug describe_fuzz_bug(const std::string& name, const FuzzProgram& progr
   std::set<std::pair<Op, std::string>, std::greater<>> kinds;
   FuzzFileSketch files(program.volume);
   for (const FuzzOperation& one : program.operations) {
-    // The shrinker removes the other circumstances if it can, but does not choose the node of an operation.
-    std::vector<std::string> circumstances = files.circumstances_of(one);
-    std::erase(circumstances, kUsedElsewhere);
+    const std::vector<std::string> circumstances = files.circumstances_of(one);
     files.apply(one);
     if (!circumstances.empty())
       kinds.emplace(one.kind, fmt::format(" {}", fmt::join(circumstances, ".*")));

@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/paths.h"
 #include "base/temporary_dir.h"
+#include "fuzz/model.h"
 #include "fuzz/model_inode.h"
 
 namespace o2lab {
@@ -45,6 +46,55 @@ TEST(KnownFuzzBugs, ATriggerCanDependOnAnotherNode) {
   EXPECT_FALSE(known.may_occur_in(parse_fuzz_program(start + "next-program\nnode2 chown a uid=2")));
   EXPECT_EQ(known.without_trigger(parse_fuzz_program(start + "node2 chown a uid=2")),
             parse_fuzz_program(start));
+  const auto matches_after = [&](const std::string& lines) {
+    return known.may_occur_in(parse_fuzz_program(start + lines + "\nnode2 chown a uid=2"));
+  };
+  EXPECT_TRUE(matches_after("node2 fsync a\nnode1 unlink a keep-open=1"));
+  EXPECT_TRUE(matches_after("node2 fsync a\nnode1 rename s/c source=a keep-open=1"));
+  EXPECT_FALSE(matches_after("node2 fsync a\nnode1 unlink a"));
+  EXPECT_FALSE(matches_after("node1 unlink a keep-open=1"));
+  const std::string concurrent = "volume ocfs2 nodes=2\nnode1 chown a uid=1 &\nnode2 fsync ";
+  EXPECT_TRUE(known.may_occur_in(parse_fuzz_program(concurrent + "a")));
+  EXPECT_TRUE(matches_after("node2 chown s/c uid=1 &\nnode1 clone b source=s/c\nnext-program"));
+  EXPECT_FALSE(known.may_occur_in(parse_fuzz_program(concurrent + "b\nnode2 fsync a")));
+}
+
+TEST(KnownFuzzBugs, ALostWriteIsKnownOnlyAfterADirectWriteThatSkipsAPageOfItsCluster) {
+  const KnownFuzzBug known = known_fuzz_bugs_of({load_bug(repository_root(), "write-after-direct-write-lost",
+                                                          BugReferences::unchecked)})
+                                 .at(0);
+  const auto is_known = [&](int cluster, int size, int offset) {
+    return known.matches(
+        parse_fuzz_program(fmt::format(
+            "volume ocfs2 cluster={}\nnode1 write a length={}\nnode1 direct-write a offset={} length=512",
+            cluster, size, offset)),
+        {"lost-data", ""});
+  };
+  EXPECT_TRUE(is_known(8192, 38431, 45056));
+  EXPECT_FALSE(is_known(8192, 40961, 45056));
+  EXPECT_FALSE(is_known(8192, 1, 41472));
+  EXPECT_FALSE(is_known(4096, 1, 45056));
+}
+
+TEST(KnownFuzzBugs, AnErrorAfterABufferedWritePastEofIsKnownBesideAio) {
+  const KnownFuzzBug known =
+      known_fuzz_bugs_of(
+          {load_bug(repository_root(), "write-past-eof-beside-aio-fails-sync", BugReferences::unchecked)})
+          .at(0);
+  const auto is_known = [&](int size, int offset) {
+    const FuzzProgram program = parse_fuzz_program(fmt::format(
+        "volume ocfs2 block=512\nnode1 write b length={}\nnode1 aio-write b length=512\nnode1 write b offset={} length=1 sync=1",
+        size, offset));
+    std::vector<FuzzCall> calls = expand_program(program.operations, program.volume, 1);
+    while (calls.back().operation != program.operations.back()) calls.pop_back();
+    std::vector<FuzzCallResult> results(calls.size());
+    for (size_t i = 0; i < calls.size(); ++i) results[i].values = {calls[i].operation.length, 0};
+    results.back().error = EIO;
+    return known.matches(program, judge_trace(calls, results, program.volume, /*is_stand_in=*/false).at(0));
+  };
+  EXPECT_TRUE(is_known(1024, 6843));
+  EXPECT_FALSE(is_known(4096, 6843));
+  EXPECT_FALSE(is_known(5000, 5000));
 }
 
 TEST(KnownFuzzBugs, PredicatesMatchTheProgramOfTheirReproducer) {

@@ -254,6 +254,12 @@ std::vector<FuzzFinding> LabFuzzTarget::run(std::span<const FuzzCall> calls,
         executors_.run(batch, results);
       }
     }
+    // A kernel report that explains such an error may arrive after the result.
+    const auto may_come_with_report = [](int error) {
+      return error == ENOSPC || error == EIO || error == EROFS;
+    };
+    if (!findings.empty() || std::ranges::any_of(results, may_come_with_report, &FuzzCallResult::error))
+      drain_consoles();
   });
 }
 

@@ -127,7 +127,10 @@ bool FuzzModel::succeeded(int required, std::initializer_list<int> allowed) {
     if (const InodePtr& inode = node().descriptors.at(call_.file).inode;
         inode && call_.has(op_trait::kUsesDescriptor))
       finding.detail += fmt::format(" (file size {})", inode->size());
-    if (error == EIO && has_written_directly_past_eof_) finding.detail += ", after a direct write past EOF";
+    if (error == EIO && has_written_directly_past_eof_)
+      finding.detail += ", after a direct write past EOF";
+    else if (error == EIO && has_written_past_eof_beside_aio_)
+      finding.detail += ", after a write past EOF beside an asynchronous write";
     report(finding);
   }
   return error == 0;

@@ -122,6 +122,7 @@ class FuzzModel {
   int64_t default_acl_ = 0;
   bool has_immutable_files_ = false;
   bool has_written_directly_past_eof_ = false;
+  bool has_written_past_eof_beside_aio_ = false;
   bool has_used_async_io_ = false;  ///< a completed request may still hold a reference to its file
   std::set<std::string> dirs_{"s"};
   std::set<int64_t> entries_;

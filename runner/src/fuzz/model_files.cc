@@ -116,6 +116,9 @@ void FuzzModel::apply_write(ModelInode& inode) {
     return;
   }
   if (call_.has(op_trait::kDirect) && call_.offset > inode.size()) has_written_directly_past_eof_ = true;
+  if (call_.offset > inode.size() && inode.size() % kPageBytes != 0 &&
+      std::ranges::count(node().aio_targets, node().descriptors.at(call_.file).inode) > 0)
+    has_written_past_eof_beside_aio_ = true;
   const bool may_be_unaligned =
       call_.kind == Op::direct_append && (inode.size() % kSectorBytes != 0 || !inode.data_is_known);
   if (!succeeded(0, {immutable, may_be_unaligned ? EINVAL : 0, call_.kind == Op::uring_write ? ENOSYS : 0}))

@@ -73,6 +73,18 @@ TEST(FuzzModelGuarantees, ADefragmentationMayOvertakeTheCallThatExtendsTheFile) 
   EXPECT_EQ(symptom_of(extend + defragment + "8192", EINVAL), "defragment-fails-EINVAL");
 }
 
+TEST(FuzzModelGuarantees, AForbiddenRenameThatSucceedsIsOneFinding) {
+  const FuzzProgram program = parse_fuzz_program(
+      "volume ocfs2 nodes=2\nnode1 fsync a\nnode1 immutable a on=1\nnode2 rename b source=a\nnode2 fsync a");
+  std::vector<FuzzCall> calls = expand_program(program.operations, program.volume, 1);
+  while (calls.back().operation != program.operations.back()) calls.pop_back();
+  const std::vector<FuzzFinding> findings =
+      judge_trace(calls, std::vector(calls.size(), FuzzCallResult{.values = {0, 0}}), program.volume,
+                  /*is_stand_in=*/false);
+  ASSERT_EQ(findings.size(), 1U);
+  EXPECT_EQ(findings[0].symptom, "rename-succeeds");
+}
+
 TEST(FuzzModelGuarantees, TheHandleOfADeletedAndClosedFileMustBeStale) {
   const std::string deleted =
       "node1 fsync a\nnode2 fsync a\nnode1 save-handle a\nnode1 unlink a keep-open=1\n";

@@ -125,12 +125,14 @@ void FuzzModel::apply_link_call() {
   }
   const InodePtr source = names_.at(call_.source);
   const auto is_immutable = [](const InodePtr& inode) { return inode && inode->permissions().immutable; };
-  const bool must_fail = call_.kind == Op::rename
-                             ? !source || (source != target && (is_immutable(source) || is_immutable(target)))
-                             : !source || target || is_immutable(source);
+  const bool is_impossible = !source || (target && call_.kind != Op::rename);
+  const bool is_forbidden = source != target && (is_immutable(source) || is_immutable(target));
   if (call_.kind == Op::reflink && source) source->may_have_refcount_tree = true;
   const bool may_refuse = call_.kind == Op::reflink && !must_share_extents();
-  if (!succeeded(must_fail ? kAnyError : 0, {may_refuse ? EOPNOTSUPP : 0}) || must_fail) return;
+  // A forbidden call that has succeeded takes effect. Otherwise its consequences would be further findings.
+  if (!succeeded(is_impossible || is_forbidden ? kAnyError : 0, {may_refuse ? EOPNOTSUPP : 0}) ||
+      is_impossible)
+    return;
   if (call_.kind == Op::rename && source == target) return;
   touch(*source, none,
         call_.kind == Op::link || (call_.kind == Op::rename && volume_.is_ocfs2()) ? must : may);

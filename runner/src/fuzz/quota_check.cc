@@ -71,10 +71,10 @@ class QuotaCheck {
         const int64_t files = open_files.value_or(quota->values.at(2)), bytes = files * file_bytes_;
         if (quota->values[0] != files || (open_files && quota->values[1] != bytes))
           finding_ = {"wrong-quota",
-                      fmt::format("{} {} owns {} files{}, but is charged for {} files and {} bytes",
+                      fmt::format("{} {} owns {} files{}, but is charged for {} files and {} bytes{}",
                                   group != 0 ? "group" : "user", id, files,
                                   open_files ? fmt::format(" with {} bytes", bytes) : "", quota->values[0],
-                                  quota->values[1])};
+                                  quota->values[1], quota->values[0] < files ? " (too few files)" : "")};
       }
   }
 

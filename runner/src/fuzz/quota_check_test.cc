@@ -24,7 +24,7 @@ class FuzzQuotaCheck : public testing::Test {
       if (one.kind == Op::empty_volume) named_files = 0;
       if (one.kind != Op::quota) return {0, 0, {one.length}};
       const int64_t files = named_files + open_files;
-      return {0, 0, {files, files * 8192 + extra_bytes_(one, mounts), named_files}};
+      return {0, 0, {files + extra_files_, files * 8192 + extra_bytes_(one, mounts), named_files}};
     };
     const auto found = check_fuzz_quotas({.features = {"usrquota", "grpquota"}}, call);
     return found ? found->text() : "";
@@ -32,6 +32,7 @@ class FuzzQuotaCheck : public testing::Test {
 
   Op failing_call_ = Op::kill;
   int error_ = 0;
+  int64_t extra_files_ = 0;
   std::function<int64_t(const FuzzOperation&, int64_t mounts)> extra_bytes_ = [](auto&, auto) { return 0; };
 };
 
@@ -40,6 +41,13 @@ TEST_F(FuzzQuotaCheck, FindsTooLowAUsage) {
   extra_bytes_ = [](auto&, int64_t mounts) { return mounts == 1 ? -4096 : 0; };
   EXPECT_EQ(finding(),
             "wrong-quota: user 1000 owns 1 files with 8192 bytes, but is charged for 1 files and 4096 bytes");
+}
+
+TEST_F(FuzzQuotaCheck, SaysIfTooFewFilesAreCharged) {
+  extra_files_ = -1;
+  EXPECT_THAT(finding(), testing::EndsWith("(too few files)"));
+  extra_files_ = 1;
+  EXPECT_THAT(finding(), testing::EndsWith(" bytes"));
 }
 
 TEST_F(FuzzQuotaCheck, ChecksGroups) {
