@@ -2,6 +2,7 @@
 #include "fuzz/file_sketch.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace o2lab {
 
