@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Reads the extents of a file from the output of debugfs.ocfs2.
+// Reads the extents of a file, and their units, from the output of debugfs.ocfs2.
 #pragma once
 
 #include <cinttypes>
@@ -14,6 +14,19 @@ namespace o2lab {
 
 /// Runs a request of debugfs.ocfs2 on the volume, and returns its output.
 using DebugfsQuery = std::function<std::string(const std::string& request)>;
+
+/// The sizes of a block and of a cluster, as powers of two. Both are 0 if the superblock cannot be read.
+struct VolumeUnits {
+  unsigned block_bits = 0, cluster_bits = 0;
+};
+
+inline VolumeUnits units_of_volume(const DebugfsQuery& debugfs) {
+  for (const std::string& line : split_lines(debugfs("stats -h")))
+    if (VolumeUnits out; std::sscanf(line.c_str(), " Block Size Bits: %u Cluster Size Bits: %u",
+                                     &out.block_bits, &out.cluster_bits) == 2)
+      return out;
+  return {};
+}
 
 struct ListedExtent {
   uint64_t offset = 0;  ///< in clusters

@@ -54,11 +54,8 @@ std::set<uint64_t> files_of_volume(const DebugfsQuery& debugfs) {
 /// Returns true if fsck has found all files of each cluster, and their shared extents add up to the refcount.
 bool is_miscounted(const WrongRefcount& report, const DebugfsQuery& debugfs) {
   constexpr unsigned kRefcounted = 2;  // OCFS2_EXT_REFCOUNTED
-  const std::string stats = debugfs("stats -h");
-  unsigned block_bits = 0, cluster_bits = 0;
-  if (std::sscanf(stats.c_str() + std::min(stats.find("Block Size Bits:"), stats.size()),
-                  "Block Size Bits: %u Cluster Size Bits: %u", &block_bits, &cluster_bits) != 2)
-    return false;
+  const auto [block_bits, cluster_bits] = units_of_volume(debugfs);
+  if (cluster_bits == 0) return false;
   std::map<uint64_t, std::multiset<uint64_t>> inodes_by_cluster;
   for (const uint64_t inode : files_of_volume(debugfs))
     for (const ListedExtent& extent : extents_of(debugfs(fmt::format("stat <{}>", inode)))) {

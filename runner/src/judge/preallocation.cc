@@ -14,15 +14,6 @@ namespace {
 
 bool is_preallocation_accepted = false;
 
-/// Returns 0 if the superblock cannot be read.
-unsigned cluster_bits_of_volume(const DebugfsQuery& debugfs) {
-  const std::string stats = debugfs("stats -h");
-  const size_t label = stats.find("Cluster Size Bits:");
-  unsigned bits = 0;
-  if (label != std::string::npos) std::sscanf(stats.c_str() + label, "Cluster Size Bits: %u", &bits);
-  return bits;
-}
-
 }  // namespace
 
 void accept_preallocation_past_eof() {
@@ -43,7 +34,7 @@ bool has_only_unwritten_extents_past_eof(const std::string& stat, uint64_t size,
 
 std::string without_accepted_preallocation(const std::string& fsck_output, const DebugfsQuery& debugfs) {
   if (!is_preallocation_accepted || !contains(fsck_output, "[INODE_SPARSE_SIZE]")) return fsck_output;
-  const unsigned cluster_bits = cluster_bits_of_volume(debugfs);
+  const unsigned cluster_bits = units_of_volume(debugfs).cluster_bits;
   std::string out;
   for (const std::string& line : split_lines(fsck_output)) {
     uint64_t inode = 0, size = 0;
