@@ -11,7 +11,7 @@
 #include "base/valid_text.h"
 #include "bugs/bug_tables.h"
 #include "bugs/toml_entries.h"
-#include "judge/bug_effects.h"
+#include "judge/excuse.h"
 #include "judge/finding_id.h"
 #include "storage/storage.h"
 
@@ -55,7 +55,7 @@ void judge_passed_reproducer(const KernelBugs& bugs, CaseResult& result) {
     if (!bugs.is_recorded) {
       result.known_bugs[bug.id] = bug_effect::kGone;
     } else if (bug.is_unfixed) {
-      result.expected = bug_title_and_path(bug);
+      record_unused_excuse(result, {Excuse::Kind::known_bug, bug_title_and_path(bug)});
       mark_case_failed(result, "passed, though expected to fail: correct [affects]: " + result.expected);
     }
   }
@@ -161,11 +161,11 @@ void ExpectedFailures::apply_entry_to_result(const Entry& entry, const std::vect
           result, fmt::format("{}: failed as known, but also by this: {} (known: {})", entry.place,
                               to_truncated_line(others.front().text), entry.reason_with_link()));
   }
-  result.expected = entry.reason_with_link();
-  if (!passed) result.add_metric(bug_effect::kAcceptedMetric, 1);
-  if (passed)
-    mark_case_failed(result, fmt::format("{}: passed, though expected to fail: remove the entry: {}",
-                                         entry.place, entry.reason_with_link()));
+  const Excuse excuse{Excuse::Kind::accepted, entry.reason_with_link()};
+  if (!passed) return excuse_failure(result, excuse);
+  record_unused_excuse(result, excuse);
+  mark_case_failed(result, fmt::format("{}: passed, though expected to fail: remove the entry: {}",
+                                       entry.place, excuse.text));
 }
 
 void ExpectedFailures::apply_to_result(CaseResult& result, const fs::path& run_dir) const {
@@ -203,8 +203,9 @@ void ExpectedFailures::apply_to_result(CaseResult& result, const fs::path& run_d
   if (const std::vector<Finding> others = unexplained_findings(symptoms_of(met), judged); !others.empty())
     return mark_case_failed(result, fmt::format("failed as known, but also by this: {} (known: {})",
                                                 to_truncated_line(others.front().text), known));
-  result.expected = known;
-  for (const BugMatch& match : met) result.known_bugs[match.bug->id] = bug_effect::kExcused;
+  Excuse excuse{Excuse::Kind::known_bug, known};
+  for (const BugMatch& match : met) excuse.bugs.push_back(match.bug->id);
+  excuse_failure(result, excuse);
 }
 
 std::string ExpectedFailures::known_race_in(const CaseResult& result, const fs::path& run_dir) const {

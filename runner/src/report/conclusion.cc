@@ -5,6 +5,8 @@
 
 #include <map>
 
+#include "judge/excuse.h"
+
 namespace o2lab {
 namespace {
 
@@ -19,7 +21,7 @@ CaseResult case_of_counted_test(const nlohmann::json& test) {
     if (test.at("verdict") == name_of(verdict)) out.verdict = verdict;
   if (out.verdict == Verdict::fail) out.failure = FailureClass::expectation;
   if (out.verdict != Verdict::pass) out.messages.push_back({test.value("reason", "")});
-  if (test.value("known", false)) out.expected = test.value("reason", "");
+  if (test.value("known", false)) excuse_failure(out, {Excuse::Kind::foreseen, test.value("reason", "")});
   return out;
 }
 
@@ -76,7 +78,7 @@ RunResult with_verdicts_of_exit_code(RunResult run, int exit_code) {
     for (CaseResult& one : run.cases) {
       if (!one.failed()) continue;
       one.verdict = Verdict::fail;
-      one.expected = text;
+      excuse_failure(one, {Excuse::Kind::foreseen, text});
     }
     return run;
   }

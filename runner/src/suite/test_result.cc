@@ -10,7 +10,7 @@
 #include "base/error.h"
 #include "base/parse_json.h"
 #include "base/valid_text.h"
-#include "judge/bug_effects.h"
+#include "judge/excuse.h"
 
 namespace o2lab {
 
@@ -43,8 +43,9 @@ CaseResult test_json_to_case_result(const nlohmann::json& test, const CaseResult
   if (outcome == name_of(Outcome::skip)) return out;
   out.verdict = Verdict::fail;
   out.failure = FailureClass::expectation;
-  out.expected = test.value("known", "");
-  if (test.value("accepted", false)) out.add_metric(bug_effect::kAcceptedMetric, 1);
+  if (test.contains("known"))
+    excuse_failure(out, {test.value("accepted", false) ? Excuse::Kind::accepted : Excuse::Kind::foreseen,
+                         test.value("known", "")});
   out.messages.back().kind = FindingKind::check;
   return out;
 }

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/strings.h"
-#include "judge/bug_effects.h"
+#include "judge/excuse.h"
 #include "judge/finding_id.h"
 #include "judge/headline.h"
 #include "report/message_chart.h"
@@ -51,24 +51,20 @@ void SweepStrategy::on_recording(const CaseSpec& scenario, const nlohmann::json&
 std::string SweepStrategy::excuse_known_bugs(const SweepPoint& point, CaseResult& result) const {
   CaseResult of_scenario = result;
   of_scenario.suite = scenario_of(point).suite;
-  std::vector<std::string> ids;
   // A record of a bug may name the scenario, or only some of its points.
   for (const std::string& name : {point.scenario, point.full_name()}) {
     if (of_scenario.failed_as_expected()) break;
     of_scenario.name = name;
     if (const std::string race = options_.known.known_race_in(of_scenario, run_dir_); !race.empty()) {
-      of_scenario.expected = "the known bug " + race;
-      of_scenario.known_bugs[race] = bug_effect::kExcused;
+      excuse_failure(of_scenario, {Excuse::Kind::known_bug, "the known bug " + race, {race}});
     } else {
       options_.known.apply_to_result(of_scenario, run_dir_);
     }
   }
   if (!of_scenario.failed_as_expected()) return "";
-  result.expected = of_scenario.expected;
-  result.known_bugs = of_scenario.known_bugs;
-  for (const auto& [id, effect] : result.known_bugs)
-    if (effect == bug_effect::kExcused) ids.push_back(id);
-  return fmt::format("{}", fmt::join(ids, ", "));
+  const Excuse excuse = excuse_of(of_scenario);
+  excuse_failure(result, excuse);
+  return fmt::format("{}", fmt::join(excuse.bugs, ", "));
 }
 
 void SweepStrategy::on_batch(const std::vector<size_t>& batch, const nlohmann::json& output,

@@ -24,6 +24,14 @@ check_event_types() {
   fi
 }
 
+# Finding has a field of the same name, which only judge/ and variables named finding assign.
+check_writers_of_excuses() {
+  if git grep -nP '(?<!finding)(?<=[\w)\]])(\.|->)expected = ' -- runner/src cases ':!*_test.cc' ':!runner/src/judge' >&2; then
+    echo 'lint: these lines write the excuse of a result; call excuse_failure() of runner/src/judge/excuse.h' >&2
+    exit 1
+  fi
+}
+
 # list_files CONDITION: prints the files whose first line meets this awk condition. Symbolic links are skipped, because those
 # of an image overlay point to files of the guest.
 list_files() {
@@ -35,6 +43,7 @@ list_files() {
 runner/tests/lint/format.sh --dry-run -Werror
 check_class_names
 check_event_types
+check_writers_of_excuses
 runner/tests/lint/include_order.sh
 runner/tests/lint/public_headers.sh
 runner/tests/lint/test_list.sh

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "base/strings.h"
+#include "judge/excuse.h"
 #include "report/stored_runs.h"
 #include "report/terminal_text.h"
 #include "run/worker_pool.h"
@@ -72,7 +73,7 @@ void OmissionStrategy::judge_restored_step(const Trial& trial, CaseResult& resul
   outcomes_ += line;
   if (result.verdict == Verdict::fail) {
     ++failing_steps_;
-    result.expected = "the case omits " + trial.restored_step;
+    excuse_failure(result, {Excuse::Kind::foreseen, "the case omits " + trial.restored_step});
   } else if (trial.side + 1 < max_trials_) {
     // The seed stays, because the steps of a case may depend on it.
     Trial& again = queue_.emplace_back(trial);

@@ -10,7 +10,7 @@
 #include "bugs/kernel_bugs.h"
 #include "cli/case_requirements.h"
 #include "cli/prepare_run.h"
-#include "judge/bug_effects.h"
+#include "judge/excuse.h"
 #include "kernel/kernel_ref.h"
 #include "report/terminal_text.h"
 #include "xfstests/shipped_baseline.h"
@@ -141,10 +141,12 @@ std::optional<Trial> XfstestsStrategy::next_trial(const Trial* last) {
 void XfstestsStrategy::on_result(const Trial& trial, CaseResult& result) {
   if (trial.side == kXfstestUnpatched) {
     result.flavour = trial.kernel;  // a result from a dead worker has no kernel yet
-    if (result.verdict == Verdict::fail) result.expected = "this is the run on the unpatched kernel";
+    if (result.verdict == Verdict::fail)
+      excuse_failure(result, {Excuse::Kind::foreseen, "this is the run on the unpatched kernel"});
     return print_remark("{} on the unpatched kernel: {}", trial.test, name_of(result.verdict));
   }
-  if (const std::optional<std::string> known = baseline_.known_failure(result)) result.expected = *known;
+  if (const std::optional<std::string> known = baseline_.known_failure(result))
+    excuse_failure(result, {Excuse::Kind::foreseen, *known});
   if (trial.side == kXfstestRerun) {
     expected_.apply_to_result(result, run_dir());
     print_remark("{} differs from the baseline; second run: {}", trial.test, name_of(result.verdict));
@@ -164,8 +166,7 @@ Strategy::Conclusion XfstestsStrategy::conclude(WorkerPool& pool) {
     if (result.verdict != Verdict::fail || !result.expected.empty() ||
         !comparison.ends_alike_unpatched(result))
       continue;
-    result.expected = "the unpatched kernel fails in the same way";
-    result.add_metric(bug_effect::kAcceptedMetric, 1);
+    excuse_failure(result, {Excuse::Kind::accepted, "the unpatched kernel fails in the same way"});
   }
   if (arguments_.compares_with_unpatched && run.unfinished.empty() && !comparison.due_tests().empty())
     run.unfinished = "results on the unpatched kernel are missing";
