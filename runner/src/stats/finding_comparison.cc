@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/count_text.h"
+#include "stats/base_comparison.h"
 
 namespace o2lab {
 
@@ -69,7 +70,6 @@ KernelComparison FindingComparison::compare_kernels_for(const std::optional<Find
 
 std::array<bool, 2> FindingComparison::other_kernel_had_finding_as_often(
     const std::optional<FindingId>& id) const {
-  constexpr int kMinPairs = 3;
   std::map<int64_t, std::array<const Run*, 2>> pairs;
   std::array<int, 2> unpaired{}, paired{};
   for (const Run& run : runs_) {
@@ -81,13 +81,14 @@ std::array<bool, 2> FindingComparison::other_kernel_had_finding_as_often(
   for (const auto& [number, runs] : pairs) {
     if (runs[0] == nullptr || runs[1] == nullptr) continue;
     for (const size_t side : {0U, 1U}) paired.at(side) += runs.at(side)->shows(id) ? 1 : 0;
-    if (++complete < kMinPairs) continue;
+    ++complete;
     for (const size_t side : {0U, 1U}) {
-      // An unpaired trial on this kernel is left out of this kernel's count. Its failure is the reason why
-      // the case is being repeated, so counting it would bias the comparison.
-      const int other = paired.at(1 - side) + unpaired.at(1 - side);
+      // The unpaired trials are the reason why the case is being repeated, so they are no fair sample. They
+      // only show that the other kernel can have the finding at all.
+      const int other = std::max(paired.at(1 - side), std::min(unpaired.at(1 - side), 1));
       const bool seen = paired.at(side) + unpaired.at(side) > 0;
-      out.at(side) = out.at(side) || (seen && other > 0 && other >= paired.at(side));
+      out.at(side) = out.at(side) ||
+                     (seen && verdict_after_pairs(complete, paired.at(side), other) == RerunVerdict::alike);
     }
   }
   return out;

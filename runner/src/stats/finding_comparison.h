@@ -32,8 +32,8 @@ struct FindingTally {
   double confidence_that_rates_differ = 0;
   bool rates_differ_significantly =
       false;  ///< the confidence has reached KernelComparison::Options::confidence
-  /// Per kernel, whether the other kernel had the finding at least as often, at any point after three or more
-  /// pairs of trials. The finding is then attributed to chance rather than to this kernel.
+  /// Per kernel, whether the other kernel had the finding about as often (stats/base_comparison.h). The
+  /// finding is then attributed to chance rather than to this kernel.
   std::array<bool, 2> other_kernel_had_it_as_often{};
 
   /// Returns whether the finding occurred only on the kernel `side` (0 or 1). If a trial on this kernel

@@ -4,6 +4,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <random>
+
 #include "base/refusal_for_test.h"
 #include "report/outcome.h"
 #include "xfstests/test_verdict.h"
@@ -180,22 +182,52 @@ TEST(UnpatchedComparison, OnlyUnexplainedOutcomesNeedARun) {
   with_symlinks.name = "symlink/generic/003";
   const UnpatchedComparison comparison({passed("001"), known, with_symlinks, skipped("004", "no feature")},
                                        "stock@none");
-  EXPECT_TRUE(comparison.due_tests() ==
+  EXPECT_TRUE(comparison.due_tests().own == DueTests({{{"symlink", "generic/003"}, 1}}));
+  EXPECT_TRUE(comparison.due_tests().unpatched ==
               DueTests({{{"o2cb", "generic/003"}, 0}, {{"o2cb", "generic/004"}, 0}}));
 }
 
-TEST(UnpatchedComparison, FailureNeedsAllItsSymptomsInOneOfThreeRuns) {
-  std::vector<CaseResult> results{failed("001", "bad\n", 1)};
-  for (const CaseResult& other : {passed("001"), failed("001"), timed_out("001")}) {
-    EXPECT_EQ(UnpatchedComparison(results, "stock@none").due_tests().size(), 1U);
-    results.push_back(unpatched(other));
+/// Runs all due tests after the failure `first`, and returns whether that failure is excused.
+bool is_excused_after_runs(const CaseResult& first, const std::function<CaseResult()>& run_own,
+                           const std::function<CaseResult()>& run_unpatched) {
+  for (std::vector<CaseResult> results{first};;) {
+    const UnpatchedComparison comparison(results, "stock@none");
+    const DueXfstests due = comparison.due_tests();
+    if (due == DueXfstests()) return comparison.fails_alike_unpatched(first);
+    if (!due.own.empty()) results.push_back(run_own());
+    if (!due.unpatched.empty()) results.push_back(unpatched(run_unpatched()));
   }
-  const UnpatchedComparison comparison(results, "stock@none");
-  EXPECT_TRUE(comparison.due_tests().empty());
-  EXPECT_FALSE(comparison.ends_alike_unpatched(results[0]));
-  EXPECT_TRUE(comparison.ends_alike_unpatched(failed("001")));
-  EXPECT_FALSE(comparison.ends_alike_unpatched(failed("001", "worse\n")));
-  EXPECT_FALSE(comparison.ends_alike_unpatched(failed("002")));
+}
+
+TEST(UnpatchedComparison, UnpatchedKernelMustShowAllSymptoms) {
+  const auto is_excused = [](const CaseResult& own, const CaseResult& other) {
+    return is_excused_after_runs(
+        own, [&] { return own; }, [&] { return other; });
+  };
+  EXPECT_TRUE(is_excused(failed("001"), failed("001", "bad\n", 1)));
+  EXPECT_TRUE(is_excused(timed_out("001"), timed_out("001")));
+  EXPECT_FALSE(is_excused(failed("001", "bad\n", 1), failed("001")));
+  EXPECT_FALSE(is_excused(failed("001"), failed("001", "worse\n")));
+  EXPECT_FALSE(is_excused(failed("001"), timed_out("001")));
+  EXPECT_FALSE(is_excused_after_runs(
+      failed("001"), [] { return passed("001"); }, [] { return passed("001"); }));
+}
+
+TEST(UnpatchedComparison, FailureThatHasBecomeFrequentIsRarelyExcused) {
+  std::mt19937 random(1);  // NOLINT(cert-msc32-c,cert-msc51-cpp): the test must be repeatable
+  const CaseResult failure = failed("001"), pass = passed("001");
+  const auto count_excused = [&](double unpatched_rate, double own_rate) {
+    const auto run_with = [&](double rate) {
+      return [&, rate] { return std::bernoulli_distribution(rate)(random) ? failure : pass; };
+    };
+    int out = 0;
+    for (int i = 0; i < 50; ++i)
+      out += is_excused_after_runs(failure, run_with(own_rate), run_with(unpatched_rate)) ? 1 : 0;
+    RecordProperty(fmt::format("excused_{}_{}", unpatched_rate, own_rate), out);
+    return out;
+  };
+  EXPECT_LE(count_excused(0.3, 1), 6);
+  EXPECT_GE(count_excused(0.3, 0.3), 44);
 }
 
 TEST(UnpatchedComparison, SkipIsNewOnlyIfTheUnpatchedKernelRunsTheTest) {

@@ -4,7 +4,6 @@
 #include <cmath>
 
 #include "stats/finding_runs.h"
-#include "stats/statistics.h"
 
 namespace o2lab {
 
@@ -14,20 +13,6 @@ std::string verdicts_on(const CulpritSearch& search, const char* end) {
   std::string out = search.trials.contains(end) ? search.trials.at(end) : "";
   std::erase_if(out, [](char result) { return result != kTrialGood && result != kTrialBad; });
   return out;
-}
-
-RerunVerdict verdict_after_pairs(int pairs, int bad, int good) {
-  constexpr int kPairsIfEqual = 3, kPairsIfAbsent = 5, kPairsIfSimilar = 10, kMaxPairs = 24;
-  // The test is repeated after each pair, which gives a finding of both kernels many chances.
-  const double level = good == 0 ? kMaxChance : kMaxChance / 4;
-  if (bad > good && fisher_exact_p_value(bad, pairs, good, pairs) <= level) return RerunVerdict::worse;
-  const bool is_similar = good > 0 && 3 * good >= 2 * bad;
-  const int needed = bad == 0        ? kPairsIfAbsent
-                     : good == pairs ? kPairsIfEqual
-                     : is_similar    ? kPairsIfSimilar
-                                     : kMaxPairs;
-  if (pairs < needed) return RerunVerdict::open;
-  return is_similar ? RerunVerdict::alike : RerunVerdict::too_rare;
 }
 
 }  // namespace

@@ -5,21 +5,9 @@
 #include <set>
 
 #include "commands/nightly/culprit_search.h"
+#include "stats/base_comparison.h"
 
 namespace o2lab {
-
-enum class RerunVerdict {
-  open,
-  worse,     ///< the finding is significantly more frequent on the bad kernel
-  alike,     ///< the good kernel has the finding about as often
-  too_rare,  ///< the good kernel has shown the finding less often or never, but that may be chance
-  untested
-};
-NLOHMANN_JSON_SERIALIZE_ENUM(RerunVerdict, {{RerunVerdict::open, "open"},
-                                            {RerunVerdict::worse, "worse"},
-                                            {RerunVerdict::alike, "alike"},
-                                            {RerunVerdict::too_rare, "too_rare"},
-                                            {RerunVerdict::untested, "untested"}})
 
 struct RerunComparison {
   bool is_needed = false;

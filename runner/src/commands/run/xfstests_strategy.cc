@@ -21,8 +21,9 @@ namespace o2lab {
 
 namespace {
 
-/// The values of Trial::side for the second run of a test, and for a run on the unpatched kernel.
-constexpr int kXfstestRerun = 1, kXfstestUnpatched = 2;
+/// The values of Trial::side for the second run of a test, for a run on the unpatched kernel, and for the
+/// partner of that run on the kernel under test.
+constexpr int kXfstestRerun = 1, kXfstestUnpatched = 2, kXfstestPaired = 3;
 
 /// Returns nothing without --compare-unpatched.
 std::optional<std::string> compared_kernel_of(const RunArguments& options) {
@@ -112,9 +113,15 @@ void XfstestsStrategy::run_due_tests_unpatched(WorkerPool& pool) {
   // --resume would take a result with the number of a round for a result of that round.
   const auto first_repetition = static_cast<unsigned>(round_count()) + 1;
   // The due tests stay the same if the pool has stopped, or if their runs have no outcome.
-  for (std::map<XfstestName, unsigned> due, last;
-       (due = UnpatchedComparison(pool.result().cases, kernel).due_tests()) != last; last = due) {
-    for (const auto& [name, runs] : due)
+  for (DueXfstests due, last; (due = UnpatchedComparison(pool.result().cases, kernel).due_tests()) != last;
+       last = due) {
+    for (const auto& [name, runs] : due.own)
+      reruns_.push_back({.test = case_name_of_xfstest(name),
+                         .repetition = first_repetition + runs,
+                         .known_red = true,
+                         .side = kXfstestPaired,
+                         .label = "rerun"});
+    for (const auto& [name, runs] : due.unpatched)
       reruns_.push_back({.test = case_name_of_xfstest(name),
                          .repetition = first_repetition + runs,
                          .kernel = kernel,
@@ -147,9 +154,12 @@ void XfstestsStrategy::on_result(const Trial& trial, CaseResult& result) {
   }
   if (const std::optional<std::string> known = baseline_.known_failure(result))
     excuse_failure(result, {Excuse::Kind::foreseen, *known});
-  if (trial.side == kXfstestRerun) {
+  if (trial.side == kXfstestRerun || trial.side == kXfstestPaired) {
     expected_.apply_to_result(result, run_dir());
-    print_remark("{} differs from the baseline; second run: {}", trial.test, name_of(result.verdict));
+    print_remark(
+        "{} {}: {}", trial.test,
+        trial.side == kXfstestRerun ? "differs from the baseline; second run" : "on the kernel under test",
+        name_of(result.verdict));
     return;
   }
   rerun_if_different(result);
@@ -162,13 +172,10 @@ Strategy::Conclusion XfstestsStrategy::conclude(WorkerPool& pool) {
   const UnpatchedComparison comparison(run.cases, compared_kernel_of(arguments_));
   // The history and the exit code are about the kernel under test.
   run.cases = comparison.own_results();
-  for (CaseResult& result : run.cases) {
-    if (result.verdict != Verdict::fail || !result.expected.empty() ||
-        !comparison.ends_alike_unpatched(result))
-      continue;
-    excuse_failure(result, {Excuse::Kind::accepted, "the unpatched kernel fails in the same way"});
-  }
-  if (arguments_.compares_with_unpatched && run.unfinished.empty() && !comparison.due_tests().empty())
+  for (CaseResult& result : run.cases)
+    if (result.expected.empty() && comparison.fails_alike_unpatched(result))
+      excuse_failure(result, {Excuse::Kind::accepted, "the unpatched kernel fails in the same way"});
+  if (arguments_.compares_with_unpatched && run.unfinished.empty() && comparison.due_tests() != DueXfstests())
     run.unfinished = "results on the unpatched kernel are missing";
   XfstestsBaseline outcomes = comparison.outcomes();
   // Many tests probe the feature that they test, and skip themselves if it is broken. The shipped baseline

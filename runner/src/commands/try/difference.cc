@@ -158,11 +158,13 @@ std::optional<PatchDifference::State> TestComparison::state_with_patch(const Fin
   if (tally.significantly_more_on(kWithoutPatch)) return std::nullopt;
   if (std::ranges::all_of(first_runs_,
                           [&](const CaseResult* run) { return failed_with_finding(run, tally.id); })) {
-    // The first run failed on both kernels. The failure without the patches may be chance, so the case is run
-    // once more on each kernel. An external suite is not repeated, because it would take too long.
-    const bool confirmed = base_always_fails() && tally.rates_in_paired_trials[0].ran > 0 &&
-                           tally.rates_in_paired_trials[1].ran > 0;
-    if (tally.id || confirmed || first_runs_[kWithPatch]->suite == kExternalSuiteName) return std::nullopt;
+    // The first run failed on both kernels. The failure without the patches may be chance, so the case is
+    // repeated on each kernel. An external suite is not repeated, because it would take too long.
+    const bool confirmed = !tally.id && base_always_fails() && tally.other_kernel_had_it_as_often[kWithPatch];
+    // The tally of all failures requests the repetitions for a finding that the base has always had.
+    const bool is_steady_finding = tally.id && tally.rates_in_all_trials[kWithoutPatch].fraction() == 1;
+    if (is_steady_finding || confirmed || first_runs_[kWithPatch]->suite == kExternalSuiteName)
+      return std::nullopt;
   }
   return tally.other_kernel_had_it_as_often[kWithPatch] || failure_text_varies_on_base(tally)
              ? State::chance

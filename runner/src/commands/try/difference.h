@@ -49,7 +49,7 @@ struct PatchDifference {
   std::string base_failure;       ///< summary of the failure on the unpatched kernel, if any
   std::set<FindingId> findings_on_one_kernel;    ///< the findings that only the failing kernel showed
   std::set<FindingId> findings_on_both_kernels;  ///< the findings seen with and without the patches
-  /// True if the first run failed on both kernels. One more run on each kernel must then confirm that the
+  /// True if the first run failed on both kernels. Further runs on each kernel must then confirm that the
   /// unpatched kernel always fails.
   bool needs_base_failure_confirmation = false;
   bool recurred = false;                   ///< a not yet confirmed finding occurred again in a repetition

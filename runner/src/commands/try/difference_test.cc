@@ -61,6 +61,14 @@ TEST(Difference, BaseFindingDoesNotHideANewFinding) {
   expect_reported(simulation, 1, "record 9 is lost");
 }
 
+TEST(Difference, RareSecondFindingOfTheBaseDoesNotClearAPatchThatMakesItCertain) {
+  const SimulatedTry simulation = simulate([](const PatchTrial& trial, CaseRecord& record) {
+    record_warning(record);
+    if (trial.applied_patch_count > 0 || trial.step == Step::first_run) record_kasan(record);
+  });
+  EXPECT_EQ(simulation.verdict(), PatchVerdict::breaks);
+}
+
 TEST(Difference, FailureWhileRepeatingAnApparentFixIsARegression) {
   expect_reported(simulate([](const PatchTrial& trial, CaseRecord& record) {
                     if (trial.step == Step::first_run && trial.applied_patch_count == 0)

@@ -2,6 +2,7 @@
 #include "commands/try/fuzz_comparison.h"
 
 #include "commands/try/patch_trials.h"
+#include "stats/base_comparison.h"
 #include "stats/sequential.h"
 
 namespace o2lab {
@@ -22,7 +23,7 @@ bool is_kernel_report(const FuzzFinding& finding) {
   return finding.symptom.starts_with("kernel-");
 }
 
-/// Returns the number of repetitions on the base that must show a symptom to clear the patches of it. These
+/// Returns the number of repetitions that must show a symptom before it counts as seen on the base. These
 /// symptoms do not name their cause, so a single one may be unrelated.
 ptrdiff_t required_repetitions(const std::string& symptom) {
   return symptom.ends_with("hangs") || symptom == "node-failure" || symptom == "fsck-fails" ? 2 : 1;
@@ -33,6 +34,12 @@ bool ends_repetition(const std::string& symptom) {
   return symptom.ends_with("hangs") || symptom == "node-failure" || symptom == "mkfs-fails" ||
          symptom.starts_with("kernel-") || symptom.starts_with("mount-fails-") ||
          symptom.starts_with("umount-fails-");
+}
+
+int count_repetitions_with(const std::string& symptom,
+                           const std::vector<std::set<std::string>>& repetitions) {
+  return static_cast<int>(std::ranges::count_if(
+      repetitions, [&](const std::set<std::string>& one) { return one.contains(symptom); }));
 }
 
 bool have_common_symptom(const std::set<std::string>& some, const std::set<std::string>& others) {
@@ -70,7 +77,10 @@ void FuzzComparison::add_confirmation(const std::vector<FuzzFinding>& seen) {
 }
 
 void FuzzComparison::add_repetition(const std::vector<FuzzFinding>& seen) {
-  if (next_side() == kWithPatch) return repetitions_[kWithPatch].push_back(add_patched_findings(seen));
+  if (next_side() == kWithPatch) {
+    repetitions_[kWithPatch].push_back(add_patched_findings(seen));
+    return clear_symptoms_of_base();
+  }
   Symptoms& symptoms = repetitions_[kWithoutPatch].emplace_back();
   for (const FuzzFinding& one : seen) {
     symptoms.insert(symptom_to_compare(one));
@@ -81,10 +91,19 @@ void FuzzComparison::add_repetition(const std::vector<FuzzFinding>& seen) {
       if (!ends_repetition(consequence)) symptoms.insert(consequence);
   }
   for (const std::string& symptom : symptoms)
-    if (std::ranges::count_if(repetitions_[kWithoutPatch], [&](const Symptoms& one) {
-          return one.contains(symptom);
-        }) >= required_repetitions(symptom))
+    if (count_repetitions_with(symptom, repetitions_[kWithoutPatch]) >= required_repetitions(symptom))
+      seen_on_base_.insert(symptom);
+}
+
+void FuzzComparison::clear_symptoms_of_base() {
+  for (const std::string& symptom : seen_on_base_)
+    if (verdict_after_pairs(static_cast<int>(repetitions_[kWithPatch].size()),
+                            count_repetitions_with(symptom, repetitions_[kWithPatch]),
+                            count_repetitions_with(symptom, repetitions_[kWithoutPatch])) ==
+        RerunVerdict::alike)
       on_base_.insert(symptom);
+  // The base has these symptoms, and all permitted pairs have not shown that the patches make them frequent.
+  if (has_reached_limit() && state() != PatchFuzzFinding::State::regression) on_base_ = seen_on_base_;
 }
 
 size_t FuzzComparison::next_side() const {
@@ -122,22 +141,32 @@ PatchFuzzFinding::State FuzzComparison::state() const {
       test.add_pair(base_fails, have_common_symptom(repetitions_[kWithPatch][pair], only_with_patch));
   }
   if (!could_show_on_base) return masked_on_base;
-  return test.confidence_that_rates_differ() >= kPatchConfidence ? regression : inconclusive;
+  const std::array<FailureRate, 2> counts = rates();
+  return test.confidence_that_rates_differ() >= kPatchConfidence &&
+                 counts[kWithPatch].failed > counts[kWithoutPatch].failed
+             ? regression
+             : inconclusive;
 }
 
 bool FuzzComparison::is_done() const {
   using enum PatchFuzzFinding::State;
   const PatchFuzzFinding::State now = state();
-  if (now == regression || now == also_on_base) return true;
+  return now == regression || now == also_on_base || has_reached_limit();
+}
+
+bool FuzzComparison::has_reached_limit() const {
   // A masked finding is repeated too, because a race of the base can have another symptom in each run.
+  const bool can_be_decided = state() == PatchFuzzFinding::State::inconclusive ||
+                              have_common_symptom(symptoms_only_with_patch(), seen_on_base_);
   const FailureRate rate = rates()[kWithPatch];
-  return rate.ran >= (now == inconclusive && rate.failed > 0 ? max_pairs_ : (max_pairs_ + 3) / 4);
+  return rate.ran >= (can_be_decided && rate.failed > 0 ? max_pairs_ : (max_pairs_ + 3) / 4);
 }
 
 const FuzzFinding& FuzzComparison::finding() const {
-  const auto first_new = std::ranges::find_if(
-      with_patch_, [&](const FuzzFinding& one) { return !on_base_.contains(symptom_to_compare(one)); });
-  return first_new == with_patch_.end() ? with_patch_.front() : *first_new;
+  for (const Symptoms* of_base : {&seen_on_base_, &on_base_})
+    for (const FuzzFinding& one : with_patch_)
+      if (!of_base->contains(symptom_to_compare(one))) return one;
+  return with_patch_.front();
 }
 
 std::array<FailureRate, 2> FuzzComparison::rates() const {

@@ -10,7 +10,8 @@
 namespace o2lab {
 
 /// A program can show a bug of the base and a bug of the patches together. The patches are therefore cleared
-/// only when the base has shown every symptom that the patched kernel has shown.
+/// only when the base has shown every symptom of the patched kernel, and often enough
+/// (stats/base_comparison.h).
 class FuzzComparison {
  public:
   FuzzComparison(const ShrunkFinding& shrunk, unsigned max_pairs);
@@ -20,7 +21,7 @@ class FuzzComparison {
   /// Adds the findings of a repetition on next_side().
   void add_repetition(const std::vector<FuzzFinding>& seen);
 
-  /// Returns kWithoutPatch or kWithPatch. Each pair starts on the base, where most findings fail too.
+  /// Returns kWithoutPatch or kWithPatch. Each pair starts on the base.
   size_t next_side() const;
   bool is_done() const;
   PatchFuzzFinding::State state() const;
@@ -34,11 +35,14 @@ class FuzzComparison {
   using Symptoms = std::set<std::string>;
 
   Symptoms add_patched_findings(const std::vector<FuzzFinding>& seen);
+  void clear_symptoms_of_base();
+  bool has_reached_limit() const;
   Symptoms symptoms_with_patch() const;
   Symptoms symptoms_only_with_patch() const;
 
   unsigned max_pairs_;
   Symptoms in_search_;
+  Symptoms seen_on_base_;
   Symptoms on_base_;                     ///< those that the base has shown often enough to clear the patches
   std::vector<FuzzFinding> with_patch_;  ///< one for each symptom; the first is the finding of the search
   std::array<std::vector<Symptoms>, 2> repetitions_;

@@ -52,8 +52,8 @@ Trial PatchFuzzer::start_repetition(size_t index) {
   repetitions.is_running = true;
   const size_t side = repetitions.comparison.next_side();
   const auto pair = repetitions.comparison.rates().at(side).ran + 1;
-  // Trials from one checkpoint are not independent, so a race of the base could show on one kernel only. The
-  // first trial on the base is the only one for most findings, and no other trial shares its checkpoint.
+  // Trials from one checkpoint are not independent, so a race of the base could show on one kernel only. No
+  // other trial shares the checkpoint of the first one on the base.
   Trial trial{.test = kFuzzReplayCase + register_fuzz_cases(state().settings.file_system),
               .repetition = kFirstFuzzRepetition + repetition_count_++,
               .kernel = side == kWithPatch ? state().settings.kernel : base_run_.flavour,

@@ -138,6 +138,14 @@ TEST_F(PatchFuzzerTest, RaceThatTheBaseShowsOnlyInALaterPairIsNotBlamedOnThePatc
             0);
 }
 
+TEST_F(PatchFuzzerTest, RareFindingOfTheBaseDoesNotClearAPatchThatMakesItCertain) {
+  int base_runs = 0;
+  EXPECT_EQ(try_patch([&](const Trial& trial) {
+              return trial.kernel == "base" && base_runs++ % 4 != 0 ? "" : "wrong-data";
+            }),
+            1);
+}
+
 TEST_F(PatchFuzzerTest, FindingThatDoesNotRecurIsNamedAndInconclusive) {
   EXPECT_EQ(try_patch([](const Trial&) { return ""; }), 4);
   EXPECT_THAT(text(),

@@ -5,6 +5,7 @@
 
 #include "judge/case_skip.h"
 #include "script/suite_case.h"
+#include "stats/base_comparison.h"
 
 namespace o2lab {
 
@@ -86,7 +87,7 @@ void PatchTrialScheduler::use_cached_base_result(const std::string& test, const 
 
 unsigned PatchTrialScheduler::max_run_pairs_for(const PatchDifference& difference) const {
   if (difference.needs_base_failure_confirmation)
-    return std::min(1 + difference.runs_without_verdict, options_.max_pairs);
+    return std::min(unsigned{kMinPairsWithBase} + difference.runs_without_verdict, options_.max_pairs);
   return difference.recurred ? options_.max_pairs : (options_.max_pairs + 3) / 4;
 }
 

@@ -28,12 +28,12 @@ SimulatedTry::OutcomeFunction failing(const std::function<std::string(const Patc
 
 const std::vector<std::string> kCases{"A.a", "B.b", "C.c"};
 
-TEST(PatchTrialScheduler, RunsPassesOnceFailuresTwiceAndSkipsCachedRuns) {
+TEST(PatchTrialScheduler, RunsPassesOnceFailuresFourTimesAndSkipsCachedRuns) {
   PatchTrialScheduler plan({}, kCases);
   plan.use_cached_base_result("A.a", {make_result("A.a", "")});
   const SimulatedTry simulation(
       plan, failing([](const PatchTrial& trial) { return trial.case_name == "B.b" ? "old" : ""; }));
-  EXPECT_EQ(simulation.runs, (std::map<std::string, int>{{"A.a", 1}, {"B.b", 4}, {"C.c", 2}}));
+  EXPECT_EQ(simulation.runs, (std::map<std::string, int>{{"A.a", 1}, {"B.b", 8}, {"C.c", 2}}));
   EXPECT_EQ(simulation.found.failed_on_both, std::vector<std::string>{"B.b"});
   EXPECT_EQ(simulation.verdict(), PatchVerdict::no_difference);
 }
@@ -293,6 +293,14 @@ TEST(PatchTrialScheduler, AFlakyCaseSeldomBlamesAPatch) {
     if (simulation.verdict() == PatchVerdict::breaks) ++blamed;
   }
   EXPECT_LE(blamed, 4);
+}
+
+TEST(PatchTrialScheduler, BaseThatFailsTwiceByChanceDoesNotClearThePatch) {
+  const SimulatedTry simulation({{}, kCases}, failing([](const PatchTrial& trial) {
+                                  const bool fails = trial.applied_patch_count > 0 || trial.repetition <= 1;
+                                  return trial.case_name == "A.a" && fails ? "same" : "";
+                                }));
+  EXPECT_EQ(simulation.verdict(), PatchVerdict::breaks);
 }
 
 }  // namespace o2lab::patch_trials_test
