@@ -85,6 +85,21 @@ bool is_silence_after_crash(const Finding& finding, const Finding& crash) {
          finding.at && crash.at && *finding.at >= *crash.at - 3s && *finding.at <= *crash.at + 10s;
 }
 
+/// These panics only react to an earlier report, which is judged by itself. Any other panic has its own
+/// cause.
+bool is_reaction_to_report(const CaseKernelReport& panic) {
+  static const Pattern reaction(
+      "Fatal exception|Attempted to kill|Aiee, killing|panic_on_|softlockup|Hard LOCKUP|hung_task|RCU Stall|kasan\\.fault|panic forced after error|panic requested");
+  return reaction.find_first(panic.title).has_value();
+}
+
+/// The margin is for the dumps that a kernel prints between a report and its panic.
+bool is_death_after_report(const Finding& death, const Finding& report) {
+  return death.kind == FindingKind::death && death.seen == name_of(Cause::panic) && !death.nodes.empty() &&
+         !report.nodes.empty() && death.nodes.front() == report.nodes.front() &&
+         (!death.at || !report.at || *death.at <= *report.at + 60s);
+}
+
 bool is_lost_connection(const Finding& finding, int node) {
   return finding.failure == FailureClass::kernel && finding.kind == FindingKind::check &&
          finding.text.starts_with(fmt::format("node{} is gone", node));
@@ -129,7 +144,7 @@ std::vector<Finding> unexplained_findings(const std::vector<Symptom>& symptoms, 
   const auto any_symptom = [&](const auto& predicate) { return std::ranges::any_of(symptoms, predicate); };
   std::set<int> nodes_with_symptom;      // nodes with a kernel report that shows a symptom
   std::set<int> nodes_with_killed_task;  // by such a report; the task keeps its spinlocks
-  std::vector<Finding> known_crashes;
+  std::vector<Finding> known_reports, known_crashes;
   const auto is_known_report = [&](const Finding& finding, const std::vector<CaseKernelReport>& reports) {
     const int node = finding.nodes.empty() ? 0 : finding.nodes.front();
     bool known = any_symptom(
@@ -137,7 +152,8 @@ std::vector<Finding> unexplained_findings(const std::vector<Symptom>& symptoms, 
     for (const CaseKernelReport& report : reports) {
       if (report.title != finding.seen || report.node != node) continue;
       const auto is = [&](ReportKind kind) { return report.kind == name_of(kind); };
-      known = known || (is(ReportKind::panic) && nodes_with_symptom.contains(node)) ||
+      known = known ||
+              (is(ReportKind::panic) && nodes_with_symptom.contains(node) && is_reaction_to_report(report)) ||
               (is(ReportKind::soft_lockup) && contains(report.title, "spin_lock") &&
                nodes_with_killed_task.contains(node)) ||
               any_symptom([&](const Symptom& one) {
@@ -149,12 +165,14 @@ std::vector<Finding> unexplained_findings(const std::vector<Symptom>& symptoms, 
       }
       if (is(ReportKind::panic)) nodes_with_killed_task.erase(node);
     }
-    if (known) nodes_with_symptom.insert(node);
-    return known;
+    if (!known) return false;
+    nodes_with_symptom.insert(node);
+    known_reports.push_back(finding);
+    return true;
   };
   const auto is_death_by_known_panic = [&](const Finding& finding) {
-    return finding.kind == FindingKind::death && finding.seen == name_of(Cause::panic) &&
-           !finding.nodes.empty() && nodes_with_symptom.contains(finding.nodes.front());
+    return std::ranges::any_of(known_reports,
+                               [&](const Finding& report) { return is_death_after_report(finding, report); });
   };
   const auto is_silence_by_known_crash = [&](const Finding& finding) {
     return std::ranges::any_of(known_crashes,

@@ -46,12 +46,41 @@ TEST(Symptom, AKnownReportCoversThePanicAndDeathOfItsNode) {
     return recorded("A.a", [&](CaseRecord& record) {
       record_report(record, ReportKind::soft_lockup, "soft lockup in ocfs2_fault");
       record_report(record, ReportKind::panic, "panic: softlockup: hung tasks");
-      record.fail(FailureClass::kernel,
-                  {.text = "it died", .kind = FindingKind::death, .nodes = {node}, .seen = "panic"});
+      record.fail(FailureClass::kernel, {.text = "it died",
+                                         .kind = FindingKind::death,
+                                         .nodes = {node},
+                                         .at = TimePoint(),
+                                         .seen = "panic"});
     });
   };
   EXPECT_TRUE(explains({"soft lockup", ""}, dies(1)));
   EXPECT_FALSE(explains({"soft lockup", ""}, dies(2)));
+}
+
+TEST(Symptom, AKnownReportCoversNoPanicWithAnotherCause) {
+  const auto explains_panic = [](const std::string& title) {
+    return explains({"in dlm_process", ""}, recorded("A.a", [&](CaseRecord& record) {
+                      record_warning(record);
+                      record_report(record, ReportKind::panic, title);
+                    }));
+  };
+  EXPECT_TRUE(explains_panic("panic: kernel: panic_on_warn set ..."));
+  EXPECT_FALSE(explains_panic("panic: stack-protector: Kernel stack is corrupted in: ocfs2_write_begin"));
+}
+
+TEST(Symptom, AKnownReportCoversNoMuchLaterDeath) {
+  const auto explains_death = [](Duration delay) {
+    CaseResult result = recorded("A.a", record_warning);
+    result.messages.front().at = Clock::now();
+    result.messages.push_back({.text = "it died",
+                               .kind = FindingKind::death,
+                               .nodes = {1},
+                               .at = Clock::now() + delay,
+                               .seen = "panic"});
+    return explains({"in dlm_process", ""}, result);
+  };
+  EXPECT_TRUE(explains_death(1s));
+  EXPECT_FALSE(explains_death(1h));
 }
 
 TEST(Symptom, AKnownPanicCoversTheCommandThatItInterrupts) {
@@ -60,9 +89,11 @@ TEST(Symptom, AKnownPanicCoversTheCommandThatItInterrupts) {
                       record_report(record, kind, "report in dlm_x");
                       record.fail(FailureClass::kernel, node + " is gone (command `cat dlm_state`)");
                       if (panics)
-                        record.fail(
-                            FailureClass::kernel,
-                            {.text = "it died", .kind = FindingKind::death, .nodes = {1}, .seen = "panic"});
+                        record.fail(FailureClass::kernel, {.text = "it died",
+                                                           .kind = FindingKind::death,
+                                                           .nodes = {1},
+                                                           .at = TimePoint(),
+                                                           .seen = "panic"});
                     }));
   };
   EXPECT_TRUE(explains_loss("node1", true));
