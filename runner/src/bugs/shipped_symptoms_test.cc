@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "base/paths.h"
+#include "base/pattern.h"
 #include "base/temporary_dir.h"
 #include "bugs/bug_matches.h"
 #include "bugs/toml_entries.h"
@@ -42,6 +43,23 @@ TEST(ShippedSymptoms, ExcuseTheRecordedFindingButNoOtherDamage) {
     ASSERT_TRUE(sample["other"].is_table()) << bug;
     for (const auto& [from, to] : *sample["other"].as_table())
       EXPECT_FALSE(is_excused(sample, std::string(from.str()), to.value_or(""))) << bug << ": " << from.str();
+  }
+}
+
+// Any change above such a line would turn a known bug into a new failure.
+TEST(ShippedSymptoms, NameNoLineOfASourceFile) {
+  const Pattern line_number(R"(line = [0-9]|\.[ch]:[0-9])");
+  const std::vector<Bug> bugs = load_valid_bugs(repository_root());
+  ASSERT_FALSE(bugs.empty());
+  for (const Bug& bug : bugs) {
+    std::vector<std::string> patterns{bug.symptom.console_regex, bug.symptom.finding_regex};
+    for (const FurtherSymptom& one : bug.further_symptoms) {
+      patterns.insert(patterns.end(), {one.symptom.console_regex, one.symptom.finding_regex});
+      patterns.insert(patterns.end(), one.log_regexes.begin(), one.log_regexes.end());
+    }
+    for (const FuzzPredicate& one : bug.fuzz_predicates) patterns.push_back(one.detail);
+    for (const std::string& pattern : patterns)
+      EXPECT_FALSE(line_number.find_first(pattern)) << bug.id << ": " << pattern;
   }
 }
 
