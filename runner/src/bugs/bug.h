@@ -59,6 +59,7 @@ struct FuzzPredicate {
   std::string file_system, symptom, detail;
   std::vector<std::string> volume, operations;
   std::string place;  ///< file and line of the table
+  bool same_file = false;
 };
 
 /// A reported bug, as described in cases/bugs/ID/bug.toml.

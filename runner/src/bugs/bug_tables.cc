@@ -145,7 +145,8 @@ void read_known_bug_tables(const toml::table& root, Bug& bug) {
   for (const toml::table* table : repeated_tables(root, "also", bug))
     bug.further_symptoms.push_back(read_further_symptom(*table, place_in(bug, *table)));
   for (const toml::table* table : repeated_tables(root, "fuzz", bug)) {
-    reject_other_keys(*table, {"fs", "symptom", "detail", "volume", "operations"}, place_in(bug, *table));
+    reject_other_keys(*table, {"fs", "symptom", "detail", "volume", "operations", "same_file"},
+                      place_in(bug, *table));
     bug.fuzz_predicates.push_back(read_fuzz_predicate(*table, place_in(bug, *table)));
   }
   for (const toml::table* table : repeated_tables(root, "logged", bug))
@@ -160,6 +161,9 @@ FuzzPredicate read_fuzz_predicate(const toml::table& table, const std::string& p
   FuzzPredicate out{required_string(table, "fs", place),          optional_pattern(table, "symptom", place),
                     optional_pattern(table, "detail", place),     optional_strings(table, "volume", place),
                     optional_strings(table, "operations", place), place};
+  out.same_file = optional_flag(table, "same_file", place);
+  if (out.same_file && out.operations.empty())
+    fail(ErrorKind::input, "{}: same_file needs a trigger: set operations, or remove same_file", place);
   if (const std::string error = file_system_name_error(out.file_system); !error.empty())
     fail(ErrorKind::input, "{}: {}", place, error);
   if (out.symptom.empty() && (out.operations.empty() || !out.detail.empty()))

@@ -81,6 +81,7 @@ KnownFuzzBug checked_predicate(const std::string& bug, const FuzzPredicate& pred
                    predicate.detail,
                    predicate.volume,
                    predicate.operations};
+  out.same_file = predicate.same_file;
   for (const std::string& text : out.operations) {
     const OperationPattern pattern(text);
     for (const std::string& name : split_at(pattern.names, '|'))
@@ -96,6 +97,27 @@ KnownFuzzBug checked_predicate(const std::string& bug, const FuzzPredicate& pred
 std::string failed_call_of(const std::string& symptom) {
   const size_t end = std::min(symptom.find("-fails-"), symptom.find("-succeeds"));
   return end == std::string::npos ? "" : symptom.substr(0, end);
+}
+
+/// Returns whether the finding is in a file of an operation that `reduced` lacks, or in one that a link, a
+/// rename or a copy connects to such a file.
+bool is_in_file_of_trigger(const FuzzFinding& finding, const FuzzProgram& program,
+                           const FuzzProgram& reduced) {
+  std::set<int> files;
+  for (const FuzzOperation& one : program.operations)
+    if (std::ranges::count(program.operations, one) > std::ranges::count(reduced.operations, one))
+      files.insert(one.file);
+  for (size_t count = 0; count != files.size();) {
+    count = files.size();
+    for (const FuzzOperation& one : program.operations)
+      if (one.has(op_trait::kHasSource) && (files.contains(one.file) || files.contains(one.source)))
+        files.insert({one.file, one.source});
+  }
+  // The detail begins with the call, such as "node1 read a offset=0 length=1:".
+  const std::vector<std::string> call = split_words(finding.detail.substr(0, finding.detail.find(':')));
+  return call.size() > 2 && std::ranges::any_of(files, [&](int file) {
+           return call[2] == kFuzzFileNames.at(static_cast<size_t>(file));
+         });
 }
 
 /// A plain write, read or sync only prepares or reveals a bug, and many other operations can do that too.
@@ -152,7 +174,8 @@ bool KnownFuzzBug::matches(const FuzzProgram& program, const FuzzFinding& findin
   // std::regex recurses for each character of a match.
   constexpr size_t kMaxDetailBytes = 2000;
   return has_symptom(finding.symptom) && may_occur_in(program) &&
-         Pattern(detail).find_first(finding.detail.substr(0, kMaxDetailBytes));
+         Pattern(detail).find_first(finding.detail.substr(0, kMaxDetailBytes)) &&
+         (!same_file || is_in_file_of_trigger(finding, program, without_trigger(program)));
 }
 
 bool KnownFuzzBug::is_costly() const {
@@ -173,7 +196,7 @@ std::vector<KnownFuzzBug> load_known_fuzz_bugs(const fs::path& file) {
   for (const toml::node& entry : read_toml_entries(file, "known")) {
     const toml::table& table = *entry.as_table();
     const std::string place = fmt::format("{}:{}", file.native(), entry.source().begin.line);
-    reject_other_keys(table, {"bug", "fs", "symptom", "detail", "volume", "operations"}, place);
+    reject_other_keys(table, {"bug", "fs", "symptom", "detail", "volume", "operations", "same_file"}, place);
     out.push_back(checked_predicate(required_string(table, "bug", place), read_fuzz_predicate(table, place)));
   }
   return out;

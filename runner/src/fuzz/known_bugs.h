@@ -21,6 +21,7 @@ struct KnownFuzzBug {
   std::vector<std::string> volume = {};
   std::vector<std::string> operations = {};
   std::string origin = {};  ///< if not empty, the FuzzFinding::origin of an earlier finding of the run
+  bool same_file = false;   ///< the finding must be in the trigger's file, or in a copy or another name of it
 
   /// Returns whether the program has the volume and the operations of the bug.
   bool may_occur_in(const FuzzProgram& program) const;

@@ -68,7 +68,7 @@ TEST(KnownFuzzBugs, ALostWriteIsKnownOnlyAfterADirectWriteThatSkipsAPageOfItsClu
         parse_fuzz_program(fmt::format(
             "volume ocfs2 cluster={}\nnode1 write a length={}\nnode1 direct-write a offset={} length=512",
             cluster, size, offset)),
-        {"lost-data", ""});
+        {"lost-data", "node1 check a: 1 bytes at offset 0 are 0x00"});
   };
   EXPECT_TRUE(is_known(8192, 38431, 45056));
   EXPECT_FALSE(is_known(8192, 40961, 45056));
@@ -201,6 +201,23 @@ TEST(KnownFuzzBugs, WrongTimeBelongsToTheCallThatHadToSetIt) {
   };
   EXPECT_TRUE(is_known("punch", "clone"));
   EXPECT_FALSE(is_known("clone", "punch"));
+}
+
+TEST(KnownFuzzBugs, LossAfterADirectWriteIsKnownOnlyInItsFile) {
+  const std::vector<KnownFuzzBug> bugs = known_fuzz_bugs_of(
+      {load_bug(repository_root(), "write-after-direct-write-lost", BugReferences::unchecked)});
+  const FuzzProgram program = parse_fuzz_program(
+      "volume ocfs2 cluster=65536\nnode1 direct-write a offset=28672 length=4096\n"
+      "node1 write b length=4096\nnode1 rename s/c source=a");
+  const auto is_known_in = [&](const std::string& file) {
+    const std::string call = text_of(parse_fuzz_operation("node1 read " + file + " length=1"));
+    return std::ranges::any_of(bugs, [&](const KnownFuzzBug& one) {
+      return one.matches(program, {"lost-data", call + ": 1 bytes at offset 0 are 0x00, expected 0x61"});
+    });
+  };
+  EXPECT_TRUE(is_known_in("a"));
+  EXPECT_TRUE(is_known_in("s/c"));
+  EXPECT_FALSE(is_known_in("b"));
 }
 
 TEST(KnownFuzzBugs, AbortOfFsckIsKnownOnlyByItsCause) {

@@ -70,7 +70,7 @@ void to_json(nlohmann::json& out, const FuzzProgram& program);
 void from_json(const nlohmann::json& in, FuzzProgram& program);
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(FuzzFinding, symptom, detail, origin)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(KnownFuzzBug, bug, file_system, symptom, detail, volume,
-                                                operations, origin)
+                                                operations, origin, same_file)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(FuzzSuspect, program, history, finding, ends_lab, outcomes,
                                                 cost)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(ShrunkFinding, program, finding, symptoms, original_length,
