@@ -22,6 +22,8 @@ struct KnownBugPolicy {
   /// --known-bugs verify: a case reports each omitted or restored step as a metric with kOmittedStepPrefix.
   bool lists_omitted_steps = false;
   std::string restored_step = {};  ///< the step that runs although the kernel may have its bug
+  /// The steps for bugs without a fix run too. They fail on every kernel, so only `o2lab run` sets this.
+  bool omits_no_step = false;
 };
 
 inline constexpr std::string_view kOmittedStepPrefix = "omitted ";

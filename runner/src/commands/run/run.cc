@@ -87,7 +87,7 @@ int run_cases(const RunArguments& given, const StopFd& stop) {
   if (!given.suite.empty()) suite.emplace(given, stop);
   RunArguments options = suite ? suite->options() : given;
   if (!suite) fit_default_selection_to_kernel(options, stop);
-  options.run.known_bugs.is_strict = given.known_bugs == "strict";
+  options.run.known_bugs.is_strict = options.run.known_bugs.omits_no_step = given.known_bugs == "strict";
   for (const RegisteredCase* one : cases_selected_by(options)) {
     apply_setting_options(options.settings, *one);
     check_script_against_options(one->spec, options.run);
