@@ -5,8 +5,10 @@
 
 #include "base/pattern.h"
 #include "caseapi/case_spec.h"
+#include "caseapi/shipped_cases.h"
 #include "console/kernel_report.h"
 #include "storage/storage.h"
+#include "suite/test_result.h"
 
 namespace o2lab {
 
@@ -22,10 +24,20 @@ bool is_in_subject_folder(const std::string& full_name) {
   return file.extension() == ".cc" && file.parent_path().parent_path().filename() == "cases";
 }
 
+/// The tests of suites and the trials of sweeps have no recorded time, but the user has not written them.
+bool is_case_of_user(const std::string& full_name) {
+  const RegisteredCase* one = find_case(full_name);
+  if (one == nullptr || one->spec.file.empty()) return false;
+  const std::string& suite = one->spec.suite;
+  return !is_shipped_case(one->spec) && suite != kXfstestsSuite && suite != kExternalSuiteName &&
+         suite != "Sweep";
+}
+
 bool further_symptom_applies(const FurtherSymptom& further, const CaseResult& result,
                              const fs::path& run_dir) {
   const std::string name = result.full_name();
   const auto matches = [&](const std::string& pattern) {
+    if (further.retry && pattern == "*") return !is_case_of_user(name);
     return wildcard_matches(pattern, name) || wildcard_matches(pattern, name.substr(0, name.find('/')));
   };
   return (further.case_patterns.empty() ? is_in_subject_folder(name)

@@ -6,6 +6,7 @@
 
 #include "base/refusal_for_test.h"
 #include "base/temporary_dir.h"
+#include "caseapi/case_spec.h"
 #include "report/junit.h"
 #include "report/known_bug_text.h"
 #include "report/ktap.h"
@@ -323,6 +324,22 @@ TEST(ExpectedFailures, KnownRaceIsRetriedUnlessThatWouldDiscardEvidence) {
   }
   one.messages = {{"something else", "", 0, FindingKind::timeout}};
   EXPECT_EQ(race_in(one), "") << "the symptom of the race is missing";
+}
+
+TEST(ExpectedFailures, CaseOfTheUserIsRetriedOnlyIfTheRecordNamesIt) {
+  CaseSpec spec;
+  spec.suite = "Failover";
+  spec.name = "WrittenByTheUser";
+  spec.file = "mine.sh";
+  register_case(spec, nullptr, {});
+  const auto race_in = [](const std::string& name, const std::string& pattern) {
+    Bug bug = bug_with("Other.Case", "other");
+    bug.further_symptoms = {{.case_patterns = {pattern}, .symptom = {"", "it s.id"}, .retry = true}};
+    return knowing(bug).known_race_in(result(Verdict::fail, name), {});
+  };
+  EXPECT_EQ(race_in("Kill", "*"), "orphan");
+  EXPECT_EQ(race_in(spec.name, "*"), "");
+  EXPECT_EQ(race_in(spec.name, "Failover.Written*"), "orphan");
 }
 
 TEST(ExpectedFailures, ExemptCaseKeepsItsVerdict) {
