@@ -67,12 +67,13 @@ int64_t cost_of(const FuzzProgram& candidate, Isolation isolation) {
 
 bool has_cost_too_much(const FuzzSuspect& suspect) {
   constexpr int64_t kMaxCost = 10000;
+  constexpr double kMaxSeconds = 15 * 60;
   constexpr ptrdiff_t kMaxLostLabs = 12;
   const auto has_failed = [&](const auto& outcome) {
     return std::ranges::any_of(outcome.second,
                                [&](const FuzzFinding& one) { return has_symptom_of(one, suspect); });
   };
-  return suspect.cost >= kMaxCost ||
+  return suspect.cost >= kMaxCost || suspect.seconds >= kMaxSeconds ||
          (suspect.ends_lab && std::ranges::count_if(suspect.outcomes, has_failed) >= kMaxLostLabs);
 }
 
@@ -232,10 +233,12 @@ class FuzzSearch {
     if (!suspect.outcomes.contains(key)) {
       if (is_reducing_ && has_cost_too_much(suspect)) return {};
       if (!runner_.is_usable()) throw TargetLost();
+      const HostClock::time_point began = HostClock::now();
       suspect.outcomes[key] = isolation == Isolation::same_volume
                                   ? runner_.run(candidate)
                                   : runner_.run_on_new_volume(candidate, needs_fsck(suspect.finding.symptom));
       suspect.cost += cost_of(candidate, isolation);
+      suspect.seconds += to_seconds(HostClock::now() - began);
       note_failures(candidate, suspect.outcomes[key], suspect.finding.symptom);
       progress(
           fmt::format("shrinking {}, {} operations", suspect.finding.symptom, candidate.operations.size()));

@@ -22,7 +22,8 @@ struct FuzzSuspect {
   bool ends_lab = false;  ///< each reproduction costs new nodes
   /// The symptoms of each candidate that has run, by a hash of the candidate.
   std::map<std::string, std::vector<FuzzFinding>> outcomes = {};
-  int64_t cost = 0;  ///< of those candidates, in operations
+  int64_t cost = 0;    ///< of those candidates, in operations
+  double seconds = 0;  ///< their host time
 };
 
 struct FuzzCounters {
@@ -72,7 +73,7 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(FuzzFinding, symptom, detail, or
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(KnownFuzzBug, bug, file_system, symptom, detail, volume,
                                                 operations, origin, same_file)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(FuzzSuspect, program, history, finding, ends_lab, outcomes,
-                                                cost)
+                                                cost, seconds)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(ShrunkFinding, program, finding, symptoms, original_length,
                                    is_reproducible)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(FuzzCounters, volumes, programs, calls, search_seconds,

@@ -104,6 +104,19 @@ TEST(FuzzSearch, AKnownBugDoesNotHideAnotherWithTheSameSymptom) {
   EXPECT_EQ(name_of(job.shrunk[0]), "wrong-link-count-truncate");
 }
 
+TEST(FuzzSearch, ReportsTheWholeProgramWhenTheTimeForShrinkingIsUsedUp) {
+  BuggyTarget target({Op::flock});
+  const FuzzProgram program =
+      parse_fuzz_program("volume ocfs2\nnode1 flock a level=1\nnode1 truncate a size=5");
+  FuzzJob job = small_job();
+  job.end_volume = 0;
+  job.suspects.push_back(
+      {.program = program, .history = program, .finding = {"wrong-link-count", ""}, .seconds = 3600});
+  run_fuzz_job(target, job, small_search());
+  ASSERT_THAT(job.shrunk, SizeIs(1));
+  EXPECT_EQ(job.shrunk[0].program, program);
+}
+
 TEST(FuzzSearch, CanEndAtTheFirstFinding) {
   BuggyTarget target({Op::flock});
   FuzzJob job = small_job();

@@ -35,8 +35,9 @@ struct ProcessWorkerPool::WorkerProcess {
   bool ready = false;
   std::optional<Trial> current, last;
   TimePoint trial_started_at;
-  bool stuck = false;  ///< the worker exceeded a timeout and was killed
-  std::string step;    ///< the last step that the case has reported
+  bool stuck = false;                       ///< the worker exceeded a timeout and was killed
+  std::string step;                         ///< the last step that the case has reported
+  std::optional<CaseResult> early_verdict;  ///< of the current trial, whose faults are being shrunk
 };
 
 namespace {
@@ -192,6 +193,12 @@ void ProcessWorkerPool::on_message(WorkerProcess& worker, const nlohmann::json& 
   } else if (message.contains("ready")) {
     worker.ready = true;
     if (!std::exchange(first_worker_ready_, true)) result_ = message["ready"].get<RunResult>();
+  } else if (message.contains("verdict")) {
+    const CaseResult& result = worker.early_verdict.emplace(message["verdict"].get<CaseResult>());
+    activity_line_.clear();
+    if (!limits_.quiet)
+      print_remark("{} has failed, and runs again with fewer faults: {}", result.full_name(),
+                   first_line(result.reason()));
   } else if (message.contains("result")) {
     if (const std::string error = message.value("broken", ""); !error.empty()) fatal_error_ = error;
     on_trial_end(worker, message["result"].get<CaseResult>());
@@ -213,6 +220,7 @@ void ProcessWorkerPool::on_message(WorkerProcess& worker, const nlohmann::json& 
 
 void ProcessWorkerPool::on_trial_end(WorkerProcess& worker, CaseResult result) {
   activity_line_.clear();
+  worker.early_verdict.reset();
   worker.last = std::exchange(worker.current, std::nullopt);
   deliver_result(*strategy_, *worker.last, std::move(result));
   activity_line_.restart_interval();
@@ -225,6 +233,10 @@ void ProcessWorkerPool::on_worker_exit(WorkerProcess& worker) {
     if (first_worker_ready_ && fatal_error_.empty() && !stop_.raised())
       fatal_error_ =
           fmt::format("the worker process of lab {} did not start: {}", worker.number, status.text());
+  } else if (worker.early_verdict) {
+    CaseResult result = *worker.early_verdict;
+    result.messages.push_back({"the faults were not shrunk, because the worker has ended: " + status.text()});
+    on_trial_end(worker, std::move(result));
   } else if (worker.current && !(stop_.raised() && status.ok())) {
     // A clean exit after a stop means that the trial never began. Any other exit fails the trial.
     CaseResult result = result_without_run(find_case(worker.current->test)->spec);

@@ -27,7 +27,11 @@ int fake_worker(int number, int fd, const StopFd& stop) {
     while (const auto message = lines.next_message()) {
       const auto trial = message->at("trial").get<Trial>();
       CaseResult result = result_without_run(find_case(trial.test)->spec);
-      if (result.name == "Dies") ::raise(SIGKILL);
+      if (result.name == "DiesWhileShrinking") {
+        result.verdict = Verdict::fail;
+        lines.send({{"verdict", result}});
+      }
+      if (result.name.starts_with("Dies")) ::raise(SIGKILL);
       if (result.name == "Waits" || result.name == "OnServers") {
         pollfd raised{stop.get(), POLLIN, 0};
         ::poll(&raised, 1, result.name == "Waits" ? 20000 : 300);
@@ -70,7 +74,8 @@ class ListStrategy : public Strategy {
 class ProcessPoolTest : public testing::Test {
  protected:
   static void SetUpTestSuite() {
-    for (const char* name : {"Passes", "Fails", "Dies", "Waits", "Breaks", "Other", "OnServers"}) {
+    for (const char* name :
+         {"Passes", "Fails", "Dies", "DiesWhileShrinking", "Waits", "Breaks", "Other", "OnServers"}) {
       CaseSpec spec;
       spec.suite = "ProcessPoolTest";
       spec.name = name;
@@ -125,6 +130,13 @@ TEST_F(ProcessPoolTest, RunsEveryTrialAndSumsTheCpuTime) {
   EXPECT_THAT(strategy.received, UnorderedElementsAre("Passes", "Fails", "Other"));
   EXPECT_EQ(pool_->stop_reason(), "");
   EXPECT_EQ(pool_->result().host.at("qemu_cpu_s"), "5.00");
+}
+
+TEST_F(ProcessPoolTest, VerdictSurvivesAWorkerThatDiesWhileItShrinks) {
+  ListStrategy strategy{"DiesWhileShrinking", "Dies"};
+  const std::vector<CaseResult>& results = run(strategy);
+  EXPECT_EQ(results.at(0).verdict, Verdict::fail);
+  EXPECT_EQ(results.at(1).verdict, Verdict::error);
 }
 
 TEST_F(ProcessPoolTest, StartsNoMoreWorkersThanTrials) {

@@ -14,6 +14,12 @@ bool fails_in_same_way(const CaseResult& retry, const FailureSignature& first) {
          matches_failure_signature(signature_of(retry), match_by_source_location_only(first));
 }
 
+Schedule shrink_until(HostClock::time_point deadline, const Schedule& failing, int max_tries,
+                      const std::function<bool(const Schedule&)>& fails) {
+  return shrink(failing, max_tries,
+                [&](const Schedule& smaller) { return HostClock::now() < deadline && fails(smaller); });
+}
+
 std::string rerun_command_for(const ScheduleRun& run) {
   std::string out = fmt::format("{} run {} --schedule {} --seed {} --kernel {}", invoked_program_name(),
                                 run.full_case_name, shell_line({run.schedule_file}), run.seed,

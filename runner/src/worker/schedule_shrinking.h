@@ -16,6 +16,12 @@ namespace o2lab {
 /// indicates a different bug and does not count.
 bool fails_in_same_way(const CaseResult& retry, const FailureSignature& first);
 
+inline constexpr Duration kMaxScheduleShrinkTime = 15min;
+
+/// Like shrink(), but starts no rerun after the deadline.
+Schedule shrink_until(HostClock::time_point deadline, const Schedule& failing, int max_tries,
+                      const std::function<bool(const Schedule&)>& fails);
+
 /// A fault schedule with the other inputs needed to reproduce its run. The seed determines jitter, packet
 /// loss and the delays of restored nodes.
 struct ScheduleRun {

@@ -16,6 +16,14 @@ CaseResult failed(const char* text, FailureClass failure = FailureClass::expecta
   return out;
 }
 
+TEST(SmallerSchedule, NoRerunStartsAfterTheDeadline) {
+  Schedule schedule;
+  schedule.steps = {"kill node1", "kill node2", "kill node3"};
+  const auto always_fails = [](const Schedule&) { return true; };
+  EXPECT_EQ(shrink_until(HostClock::now() + 1h, schedule, 8, always_fails).steps.size(), 1U);
+  EXPECT_EQ(shrink_until(HostClock::now(), schedule, 8, always_fails).steps, schedule.steps);
+}
+
 TEST(SmallerSchedule, OnlyTheSameFailureCountsAsReproduced) {
   const FailureSignature first = signature_of(failed("record 1234 of node2 is lost after 3.25 s"));
   EXPECT_TRUE(fails_in_same_way(failed("record 777 of node2 is lost after 0.50 s"), first));

@@ -69,6 +69,7 @@ int run_trial_loop(const RunOptions& options, const StopFd& stop, int number, in
     chosen.lab_number_in_run = number;
     chosen.on_keep = [&] { lines.send({{"stays", true}}); };
     Worker worker(chosen, stop);
+    worker.on_early_verdict([&](const CaseResult& result) { lines.send({{"verdict", result}}); });
     const ExpectationListener expectations(worker);
     lines.send({{"ready", worker.lab().result()}});
     while (const std::optional<Trial> trial = receive_next_trial(lines, fd, stop)) {
@@ -273,6 +274,7 @@ void Worker::save_and_shrink_schedule(const RegisteredCase& test_case, const Tri
   int tries = 0;
   const auto fails_again = [&](const Schedule& faults) {
     if (!can_continue()) return false;
+    if (tries == 0 && send_early_verdict_) send_early_verdict_(result);
     const fs::path dir = fs::path(case_dir) += fmt::format(".smaller{}", ++tries);
     fs::create_directory(dir);
     const CaseResult again = run_attempt(test_case, trial, dir, &faults);
@@ -283,7 +285,8 @@ void Worker::save_and_shrink_schedule(const RegisteredCase& test_case, const Tri
                        {"reason", again.reason()}});
     return fails_in_same_way(again, first);
   };
-  const Schedule smallest = shrink(schedule, options.max_shrink_tries, fails_again);
+  const Schedule smallest = shrink_until(HostClock::now() + kMaxScheduleShrinkTime, schedule,
+                                         options.max_shrink_tries, fails_again);
   if (tries == 0 && (schedule.steps.empty() || options.max_shrink_tries == 0)) return;
   // If no smaller schedule failed, rerun the original one to find out whether the failure reproduces at all.
   const bool repeatable = smallest != schedule || fails_again(schedule);

@@ -2,6 +2,7 @@
 // A worker is a process that owns one lab and runs trials in it.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -31,6 +32,10 @@ class Worker {
   /// Runs a case. The case is retried once after an infrastructure error, and retried on a slower lab clock
   /// if the clock may have caused the failure. Throws only if the trial's modules are not built.
   CaseResult run(const RegisteredCase& requested, const Trial& trial = {});
+  /// Sets a function that gets a failed result before its faults are shrunk, which can take many runs.
+  void on_early_verdict(std::function<void(const CaseResult&)> send) {
+    send_early_verdict_ = std::move(send);
+  }
   /// Records a failed GoogleTest expectation of the running case.
   void expectation_failed(const std::string& text, const char* file, int line);
 
@@ -71,6 +76,7 @@ class Worker {
   HostLag clock_lag_;                               ///< of the last attempt
   bool was_host_at_fault_ = false;                  ///< in the last attempt
   ClockSpeed next_clock_speed_;                     ///< the clock speed for the next attempt
+  std::function<void(const CaseResult&)> send_early_verdict_;
 };
 
 }  // namespace o2lab

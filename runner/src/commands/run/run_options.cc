@@ -246,7 +246,7 @@ int run_command(Args& args) {
       .existing_file();
   args.add(
           "--shrink", options.run.max_shrink_tries,
-          "When a case with random faults fails, run it at most N more times to find a smaller set of faults that still makes it fail")
+          "When a case with random faults fails, run it at most N more times, starting within 15 minutes, to find a smaller set of faults that still makes it fail")
       .in_range(0, 1000)
       .shows_default();
   args.add(
