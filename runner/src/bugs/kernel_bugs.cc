@@ -133,11 +133,9 @@ bool avoid_known_bug(Lab& lab, const std::string& id, const std::string& step) {
   const KnownBugPolicy* policy = lab.known_bug_policy();
   if (policy != nullptr && policy->omits_no_step) return false;
   if (std::ranges::count(possible_bugs_of(lab), id, &Bug::id) == 0) return false;
-  if (policy != nullptr && policy->lists_omitted_steps) {
-    const std::string name = step.empty() ? default_step_name(id) : step;
-    lab.record().add_metric(std::string(kOmittedStepPrefix) + name, 1);
-    if (name == policy->restored_step) return false;
-  }
+  const std::string name = step.empty() ? default_step_name(id) : step;
+  lab.record().add_metric(std::string(kOmittedStepPrefix) + name, 1);
+  if (policy != nullptr && name == policy->restored_step) return false;
   lab.record().note_known_bug(id, bug_effect::kAvoided);
   return true;
 }

@@ -129,8 +129,7 @@ void fuzz_in_case(Lab& lab, const FuzzCaseLimits& limits, FuzzSearchOptions opti
   if (job.shrunk.empty() && job.counters.programs == 0)
     lab.record().fail(FailureClass::expectation,
                       fmt::format("no program has run, because of known bugs: {}", fmt::join(hits, ", ")));
-  lab.record().add_metric("fuzz_programs", static_cast<double>(job.counters.programs));
-  lab.record().add_metric("fuzz_calls", static_cast<double>(job.counters.calls));
+  for (const auto& [key, value] : job.counters.metrics()) lab.record().add_metric(key, value);
 }
 
 }  // namespace o2lab

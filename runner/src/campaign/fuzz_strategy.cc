@@ -176,8 +176,7 @@ void FuzzStrategy::on_search_result(const Trial& trial, const nlohmann::json& ou
     print_wrapped(options_.out, "[{:5.0f} s] {}: {}\n", state_.elapsed_seconds, bug.name,
                   to_truncated_line(first_line(bug.shrunk.finding.detail)));
   }
-  result.add_metric("fuzz_programs", static_cast<double>(job.counters.programs));
-  result.add_metric("fuzz_calls", static_cast<double>(job.counters.calls));
+  for (const auto& [key, value] : job.counters.metrics()) result.add_metric(key, value);
   if (!output.value("finished", false) || result.failure == FailureClass::infra) return;
   // A node that has crashed is a finding of the job, which is reported under its own name.
   result.verdict = Verdict::pass;

@@ -8,6 +8,7 @@
 #include "fuzz/lab_target.h"
 #include "fuzz/model.h"
 #include "judge/bug_effects.h"
+#include "judge/unchecked_metrics.h"
 
 namespace o2lab {
 
@@ -88,8 +89,12 @@ bool excuse_known_wrong_time(Lab& lab, const FuzzProgram& program, const FuzzFin
 
 void run_fuzz_program_on_mounted_volume(Lab& lab, FuzzProgram program) {
   const std::vector<KnownFuzzBug> known = known_fuzz_bugs_of(possible_bugs_of(lab));
+  const size_t drawn = program.operations.size();
   for (const std::string& bug : remove_triggers_and_space_past_eof(program, known))
     lab.record().note_known_bug(bug, bug_effect::kAvoided);
+  lab.record().add_metric(unchecked_metric::kDrawnOperations, static_cast<double>(drawn));
+  lab.record().add_metric(unchecked_metric::kRemovedOperations,
+                          static_cast<double>(drawn - program.operations.size()));
   const fs::path& dir = lab.cluster().plan().log_dir;
   write_file(dir / "program.txt", text_of(program));
   std::ofstream log(dir / "calls.log");

@@ -8,6 +8,7 @@
 #include "base/sha256.h"
 #include "base/strings.h"
 #include "fuzz/shrinker.h"
+#include "judge/unchecked_metrics.h"
 
 namespace o2lab {
 
@@ -192,7 +193,10 @@ class FuzzSearch {
   }
 
   void remove_triggers(FuzzProgram& program, bool costly_too) {
+    const int64_t drawn = std::ssize(program.operations);
     const std::set<std::string> avoided = remove_known_triggers(program, job_.known, costly_too);
+    job_.counters.drawn_operations += drawn;
+    job_.counters.removed_operations += drawn - std::ssize(program.operations);
     for (const std::string& bug : avoided) ++job_.counters.avoided[bug];
     if (!avoided.empty()) ++job_.counters.steered_programs;
   }
@@ -418,7 +422,17 @@ FuzzCounters& FuzzCounters::operator+=(const FuzzCounters& other) {
   for (const auto& [bug, count] : other.avoided) avoided[bug] += count;
   steered_programs += other.steered_programs;
   unchecked_volumes += other.unchecked_volumes;
+  drawn_operations += other.drawn_operations;
+  removed_operations += other.removed_operations;
   return *this;
+}
+
+std::map<std::string, double> FuzzCounters::metrics() const {
+  return {{"fuzz_programs", static_cast<double>(programs)},
+          {"fuzz_calls", static_cast<double>(calls)},
+          {unchecked_metric::kDrawnOperations, static_cast<double>(drawn_operations)},
+          {unchecked_metric::kRemovedOperations, static_cast<double>(removed_operations)},
+          {unchecked_metric::kVolumes, static_cast<double>(unchecked_volumes)}};
 }
 
 void run_fuzz_job(FuzzTarget& target, FuzzJob& job, const FuzzSearchOptions& options) {

@@ -36,6 +36,9 @@ struct FuzzCounters {
   std::map<std::string, int64_t> avoided = {};
   int64_t steered_programs = 0;
   int64_t unchecked_volumes = 0;  ///< fsck did not run because of an earlier failure, or has aborted
+  int64_t drawn_operations = 0, removed_operations = 0;  ///< the latter were triggers
+  /// Returns the counters that a result stores, by the name of their metric.
+  std::map<std::string, double> metrics() const;
   FuzzCounters& operator+=(const FuzzCounters& other);
 };
 
@@ -78,7 +81,7 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(ShrunkFinding, program, finding, symptoms, or
                                    is_reproducible)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(FuzzCounters, volumes, programs, calls, search_seconds,
                                                 shrink_seconds, hits, successes, avoided, steered_programs,
-                                                unchecked_volumes)
+                                                unchecked_volumes, drawn_operations, removed_operations)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(FuzzJob, file_system, seed, next_volume, end_volume, seconds, known,
                                    suspects, shrunk, counters, ends_at_finding)
 

@@ -117,6 +117,15 @@ TEST(FuzzSearch, ReportsTheWholeProgramWhenTheTimeForShrinkingIsUsedUp) {
   EXPECT_EQ(job.shrunk[0].program, program);
 }
 
+TEST(FuzzSearch, CountsTheOperationsThatItRemoves) {
+  BuggyTarget target({Op::flock});
+  FuzzJob job = small_job({{.bug = "old", .file_system = "ocfs2", .symptom = "", .operations = {"flock"}}});
+  run_fuzz_job(target, job, small_search());
+  EXPECT_GE(job.counters.removed_operations, job.counters.steered_programs);
+  EXPECT_GT(job.counters.removed_operations, 0);
+  EXPECT_GT(job.counters.drawn_operations, job.counters.removed_operations);
+}
+
 TEST(FuzzSearch, CanEndAtTheFirstFinding) {
   BuggyTarget target({Op::flock});
   FuzzJob job = small_job();

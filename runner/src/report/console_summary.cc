@@ -21,6 +21,7 @@
 #include "report/summary_line.h"
 #include "report/terminal_text.h"
 #include "report/text.h"
+#include "report/unchecked_text.h"
 #include "stats/cost_comparison.h"
 #include "suite/test_result.h"
 
@@ -139,6 +140,7 @@ std::string console_summary(const RunResult& run, const fs::path& run_dir, const
   for (const std::string& line : warning_lines(run)) out.line("warning", line);
   add_failures(out, run, run_dir);
   add_known_failures(out, run.cases);
+  if (const std::string text = unchecked_text(run.cases); !text.empty()) out.line("unchecked", text);
   const std::vector<std::string> repetitions = repeated_case_summary_lines(run);
   for (const std::string& line : repetitions) out.line(&line == &repetitions.front() ? "rate" : "", line);
   if (n.failed > 0)

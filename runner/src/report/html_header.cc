@@ -17,6 +17,7 @@
 #include "report/setup_text.h"
 #include "report/summary_line.h"
 #include "report/text.h"
+#include "report/unchecked_text.h"
 
 namespace o2lab {
 namespace {
@@ -145,6 +146,8 @@ std::string run_header_html(const RunResult& run, const CaseLabels& labels, cons
   out += failure_list_html(run, labels, sections) + caveat_lines_html("Warning", warning_lines(run)) +
          caveat_lines_html("Retried", retry_lines(run.cases)) +
          caveat_lines_html("Skipped", skip_lines(run.cases));
+  if (const std::string unchecked = unchecked_text(run.cases); !unchecked.empty())
+    out += "<p><b>Not checked:</b> " + escape_html(unchecked) + "</p>\n";
   if (const std::string omitted = omitted_cases_text(run); !omitted.empty())
     out += "<p class=\"soft small\">" + escape_html(omitted) + "</p>\n";
   if (n.failed > 0)

@@ -18,6 +18,7 @@
 #include "report/setup_text.h"
 #include "report/summary_line.h"
 #include "report/text.h"
+#include "report/unchecked_text.h"
 
 namespace o2lab {
 namespace {
@@ -90,10 +91,11 @@ std::string markdown_summary(const RunResult& run) {
   }
   for (const auto& [reason, count] : skips_by_reason)
     skipped.push_back(fmt::format("{}: {}", format_count_with_noun(count, "case"), reason));
-  const std::string omitted = omitted_cases_text(run);
+  const std::string omitted = omitted_cases_text(run), unchecked = unchecked_text(run.cases);
   return fmt::format("## o2lab: {}{}\n", summary_line(count_results(run.cases)),
                      run.unfinished.empty() ? "" : "; the run did not finish") +
          markdown_conclusion(run) + (omitted.empty() ? "" : "\n" + omitted + "\n") +
+         (unchecked.empty() ? "" : "\nNot checked: " + unchecked + ".\n") +
          markdown_list("Problems", problems) + markdown_list("Failed", failed) +
          markdown_list("Retried", retried) + markdown_incidents(run) + markdown_list("Warnings", warnings) +
          markdown_list("Failed as expected", expected) + markdown_list("Known bugs", known) +

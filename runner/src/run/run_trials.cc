@@ -10,6 +10,7 @@
 #include "report/run_events.h"
 #include "report/stored_runs.h"
 #include "report/terminal_text.h"
+#include "report/unchecked_text.h"
 #include "report/write.h"
 #include "run/case_times.h"
 #include "run/first_lines.h"
@@ -69,6 +70,8 @@ int report_run(EndedRun& run, const Strategy::Conclusion& conclusion, const std:
   } else {
     for (const std::string& line : retry_lines(run.result.cases)) print_remark("retried {}", line);
     for (const std::string& line : input_warnings_of(run.result)) print_remark("warning: {}", line);
+    if (const std::string text = unchecked_text(run.result.cases); !text.empty())
+      print_remark("not checked: {}", text);
   }
   fmt::print(conclusion.out, "{}", terminal_of(conclusion.out).wrapped(conclusion.text, kLabelColumns));
   std::fflush(conclusion.out);

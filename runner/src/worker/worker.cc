@@ -15,6 +15,7 @@
 #include "base/strings.h"
 #include "base/supervisor.h"
 #include "base/valid_text.h"
+#include "bugs/omissions.h"
 #include "cluster/requirements_text.h"
 #include "judge/bug_effects.h"
 #include "judge/clock_lag.h"
@@ -178,6 +179,10 @@ CaseResult Worker::run_attempt(const RegisteredCase& test_case, const Trial& tri
   if (lab_.accel() == Accel::kvm) result.add_metric(kUsedKvmMetric, 1);
   if (!trial.as.empty()) result.name = trial.as;
   if (modules_to_swap_in_) result.kernel_description = describe(*known_bugs.kernel_for_steps);
+  count_omitted_steps(result, known_bugs);
+  if (result.has_verdict() && !result.kernel_description.empty())
+    count_left_out_fixes(result,
+                         modules_to_swap_in_ ? *known_bugs.kernel_for_steps : lab_.kernel(result.flavour));
   result.dir = fs::relative(case_dir, lab_.run_dir()).native();
   return result;
 }

@@ -43,6 +43,8 @@ check 'the reruns are not repeated' test "$(wc -l <"$fake/ran")" = 3
 echo changed >"$fake/A.Two"
 nightly 'an unchanged kernel has nothing new' 0 "$quiet"
 rm "$fake/A.Two"
+night 'a green night says what it has not checked' 0 '^main: not checked: 8 steps and 20.0 % of the random operations' A.{One,Two}=omits
+commit 'omit nothing' A.One= A.Two=
 
 export KERNEL_BASE=HEAD^ FAIL_ON=new
 commit 'a rare failure' A.One=rare-timeout A.Three=

@@ -9,6 +9,7 @@
 #include "commands/nightly/night_accelerators.h"
 #include "commands/nightly/nightly_report_html.h"
 #include "commands/nightly/nightly_report_text.h"
+#include "report/unchecked_text.h"
 
 namespace o2lab {
 
@@ -49,6 +50,7 @@ class ConfigurationNotes {
     add_late_verdicts(investigations.all());
     add_changes(comparison.report);
     add_gaps();
+    add_unchecked();
     add_lack_of_time();
     add_open_findings();
     if (!comparison.report.cases.empty()) write_comparison(comparison);
@@ -101,6 +103,13 @@ class ConfigurationNotes {
     add(may_be_new && entry_["open"][key]["since"] == night_.name() ? Topic::lost_coverage
                                                                     : Topic::still_untested,
         text);
+  }
+
+  void add_unchecked() {
+    std::vector<CaseResult> cases;
+    for (NightRun& one : runs_of(night_, row_)) std::ranges::move(one.run.cases, std::back_inserter(cases));
+    if (const std::string text = unchecked_text(cases); !text.empty())
+      add(Topic::unchecked, "not checked: " + text);
   }
 
   void add_lack_of_time() {

@@ -21,6 +21,7 @@ struct NightNote {
     still_untested,
     flaky,
     retried,
+    unchecked,
     remark
   };
   Topic topic;

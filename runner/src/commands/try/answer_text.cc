@@ -436,6 +436,7 @@ class PatchSummaryWriter {
     if (const size_t files = answer_.apply_result.left_out.size(); files > 0)
       parts.push_back(format_count_with_noun(files, "file") + " outside the build");
     if (!parts.empty()) out_.add_paragraph(fmt::format("Left out: {}.", fmt::join(parts, ", ")), 2);
+    if (!answer_.unchecked.empty()) out_.add_paragraph("Not checked: " + answer_.unchecked + ".", 3);
     if (answer_.unselected_case_count > 0)
       out_.add_paragraph(fmt::format("--selection all adds {} for this stack.",
                                      format_count_with_noun(answer_.unselected_case_count, "more case")));

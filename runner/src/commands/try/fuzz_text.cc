@@ -66,9 +66,6 @@ void write_fuzz_summary(SummaryText& out, const PatchFuzzResult& result, const c
   if (result.steered_programs > 0)
     summary += fmt::format(" {} omitted operations that crash or hang the kernel.",
                            format_count_with_noun(static_cast<size_t>(result.steered_programs), "program"));
-  if (result.unchecked_volumes > 0)
-    summary += fmt::format(" A failure prevented fsck on {}.",
-                           format_count_with_noun(static_cast<size_t>(result.unchecked_volumes), "volume"));
   if (!entries.empty()) return out.add_list(fmt::format("{} Seen only with {}:", summary, subject), entries);
   out.request_blank_line();
   out.add_paragraph(summary);

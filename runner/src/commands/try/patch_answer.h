@@ -36,6 +36,7 @@ struct PatchTestResult {
   std::string missing_step;                ///< why a necessary step did not run; the verdict is then no pass
   std::map<std::string, size_t> skipped_cases_by_reason;  ///< counts of cases that the base kernel cannot run
   size_t unselected_case_count = 0;  ///< number of relevant cases that only --selection all would run
+  std::string unchecked;             ///< see unchecked_text()
   std::vector<LineCoverage> changed_line_coverage;
   std::vector<std::string> reproducer;    ///< shell commands that reproduce the first reported difference
   bool is_point_missing_on_base = false;  ///< that difference is at a point which the base never reached

@@ -338,10 +338,9 @@ TEST_F(PatchFuzzerTest, AnswerCountsWhatWasNotTested) {
     job.counters = {.programs = 30, .avoided = {{"old", 26}}, .steered_programs = 26, .unchecked_volumes = 1};
   };
   EXPECT_EQ(try_patch(nullptr), 0);
-  EXPECT_THAT(
-      fmt::format("{}", fmt::join(split_words(text()), " ")),
-      HasSubstr(
-          "26 programs omitted operations that crash or hang the kernel. A failure prevented fsck on 1 volume."));
+  EXPECT_THAT(fmt::format("{}", fmt::join(split_words(text()), " ")),
+              HasSubstr("26 programs omitted operations that crash or hang the kernel."));
+  EXPECT_THAT(text(), HasSubstr("\nNot checked: fsck could not check 1 volume.\n"));
   EXPECT_EQ(fuzzing().at("avoided").at("old"), 26);
 }
 

@@ -13,6 +13,7 @@
 #include "commands/try/patch_sweeper.h"
 #include "kernel/builds.h"
 #include "kernel/lockdep_build.h"
+#include "report/unchecked_text.h"
 #include "reproducer/reproducer_file.h"
 #include "run/first_lines.h"
 #include "run/repeat_commands.h"
@@ -253,6 +254,7 @@ std::vector<std::string> PatchStrategy::reproducer_for(const PatchDifference& di
 Strategy::Conclusion PatchStrategy::conclude(WorkerPool& pool) {
   answer_.findings = trials_.findings();
   answer_.changed_line_coverage = kernels_.probes.coverage();
+  answer_.unchecked = unchecked_text(pool.result().cases);
   answer_.interrupted = pool.interrupted();
   answer_.is_out_of_time = pool.is_out_of_time();
   if (options_.sweeper != nullptr) {
