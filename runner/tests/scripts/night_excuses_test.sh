@@ -46,8 +46,16 @@ rm "$fake/A.Two"
 night 'a green night says what it has not checked' 0 '^main: not checked: 8 steps and 20.0 % of the random operations' A.{One,Two}=omits
 commit 'omit nothing' A.One= A.Two=
 
+rm -r "$nights"
+night 'no case is retried' 0 "$quiet" A.Three=
+night 'a known race becomes frequent' 1 'becomes frequent.* breaks A.One; 1 new failure' A.One=raced
+night 'the frequent race stays red' 1 'A.One: still failing: an attempt was retried: .*caused by .*becomes frequent'
+night 'the race is rare again' 0 "$quiet" A.One= A.Three=pass
+
 export KERNEL_BASE=HEAD^ FAIL_ON=new
-commit 'a rare failure' A.One=rare-timeout A.Three=
+commit 'a rare race' A.Two=rare-raced
+night 'a change makes the race of its base certain' 1 '^main: A.Two: new: an attempt was retried' A.Two=raced
+commit 'a rare failure' A.Two= A.One=rare-timeout A.Three=
 night 'a change makes the failure of its base certain' 1 '^main: A.One: new: .* reruns have this finding' A.One=timeout
 night 'a change fails like its base' 0 '^main: A.One: also on the base'
 

@@ -11,6 +11,7 @@
 #include "commands/nightly/night_builds.h"
 #include "commands/nightly/night_cases.h"
 #include "commands/nightly/night_items.h"
+#include "commands/nightly/retry_history.h"
 #include "kernel/kernel_ref.h"
 #include "kernel/source_commit.h"
 #include "stats/moved_finding.h"
@@ -90,6 +91,7 @@ ChildResult InvestigationTrials::build(const std::string& kernel, const fs::path
 
 char InvestigationTrials::judge(const CaseResult& result) const {
   const Investigation& one = investigation_;
+  if (stands_for_retries(one.finding) && !result.retry_reasons.empty()) return kTrialBad;
   if (!result.has_verdict()) return kTrialInconclusive;
   const std::vector<StoredFinding> findings = findings_to_store(result);
   // A known bug counts although the run excuses it, because the commit that has lost its fix is wanted.

@@ -11,6 +11,7 @@
 #include "commands/nightly/night_accelerators.h"
 #include "commands/nightly/night_cases.h"
 #include "commands/nightly/night_matrix.h"
+#include "commands/nightly/retry_history.h"
 #include "report/json.h"
 #include "stats/moved_finding.h"
 
@@ -45,7 +46,7 @@ Investigation investigation_of(const Night& night, const Configuration& row,
   out.bug = standing.bug;
   std::map<std::string, std::string> options{
       {"--seed", std::to_string(out.seed)}, {"--jobs", ""}, {"--selection", ""}};
-  if (standing.is_excused) options["--known-bugs"] = "strict";
+  if (standing.is_excused && !stands_for_retries(standing.finding)) options["--known-bugs"] = "strict";
   out.command = command_with_variables(
       night, row,
       concatenated({{"run"}, run_arguments_for(night, row, {out.item}, options, out.accel_and_clock)}));

@@ -7,6 +7,7 @@
 #include "base/paths.h"
 #include "cli/bug_rates.h"
 #include "commands/nightly/night_items.h"
+#include "commands/nightly/retry_history.h"
 #include "report/history.h"
 #include "report/stored_runs.h"
 #include "report/summary_line.h"
@@ -87,7 +88,8 @@ void request_comparisons_with_base(NightlyCase& one) {
   const FailureRate& base = one.earlier_failure_rate;
   for (FindingStanding& finding : one.findings)
     if (finding.occurred_before && finding.novelty != Novelty::is_new &&
-        (!finding.is_excused || (!finding.bug.empty() && finding.can_continue && base.failed < base.ran))) {
+        (!finding.is_excused || (!finding.bug.empty() && finding.can_continue && base.failed < base.ran) ||
+         (stands_for_retries(finding.finding) && !races_in(one.linked_result).empty()))) {
       finding.needs_comparison = true;
       finding.last_good_run_id = one.run_failure_rates.front().run_id;
     }

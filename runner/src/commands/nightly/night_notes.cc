@@ -9,6 +9,8 @@
 #include "commands/nightly/night_accelerators.h"
 #include "commands/nightly/nightly_report_html.h"
 #include "commands/nightly/nightly_report_text.h"
+#include "commands/nightly/retry_history.h"
+#include "report/history.h"
 #include "report/unchecked_text.h"
 
 namespace o2lab {
@@ -48,6 +50,7 @@ class ConfigurationNotes {
     for (const std::string& text : accelerator_remarks(night_, row_)) add(Topic::remark, text);
     for (const NightlyCase& one : comparison.report.cases) add_case(one, investigations.all());
     add_late_verdicts(investigations.all());
+    add_frequent_races(comparison);
     add_changes(comparison.report);
     add_gaps();
     add_unchecked();
@@ -224,6 +227,27 @@ class ConfigurationNotes {
           one.reruns.is_unfixed_regression() && one.reruns.reported_in.empty())
         add(Topic::new_failure, fmt::format("{}: new: {} (shown by reruns of the kernel of {})", one.item,
                                             one.finding.summary, one.night));
+  }
+
+  /// The base runs only selected cases, so its rates cannot be compared in this way.
+  void add_frequent_races(const NightComparison& comparison) {
+    constexpr const char* kKeyPrefix = "race ";
+    if (!night_.base().empty() || comparison.tonight.empty()) return;
+    std::set<std::string> keys;
+    for (const FrequentRace& race : find_frequent_races(comparison.earlier, comparison.tonight)) {
+      const std::string good =
+          RunHistory(night_.history_file_of(row_)).kernel_of_run(race.last_good_run_id).commit;
+      const std::string text =
+          fmt::format("the known race {} has become frequent: {} of {} cases met it, and {} of {} up to {}",
+                      race.bug, race.since.failed, race.since.ran, race.before.failed, race.before.ran,
+                      good.empty() ? "run " + race.last_good_run_id : fmt::format("commit {:.12}", good));
+      const std::string& key = *keys.insert(kKeyPrefix + race.bug).first;
+      keep_open(key, true, text);
+      add(entry_["open"][key]["since"] == night_.name() ? Topic::new_failure : Topic::still_failing, text);
+    }
+    const nlohmann::json all = entry_["open"];
+    for (const auto& open : all.items())
+      if (open.key().starts_with(kKeyPrefix) && !keys.contains(open.key())) entry_["open"].erase(open.key());
   }
 
   void add_changes(const NightlyReport& report) {

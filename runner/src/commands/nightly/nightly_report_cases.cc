@@ -8,6 +8,7 @@
 
 #include "base/strings.h"
 #include "commands/nightly/nightly_report.h"
+#include "commands/nightly/retry_history.h"
 #include "script/suite_case.h"
 #include "stats/unrepeated_failures.h"
 
@@ -316,6 +317,13 @@ std::vector<NightlyCase> classify_cases(const std::vector<StoredCase>& tonight,
       c.linked_result.reason = c.findings.front().finding.summary;
     for (const StoredCase* one : results.tonight)
       if (one->failed()) c.failed_run_ids_and_dirs.emplace_back(one->run_id, one->case_dir);
+    if (const auto retries = standing_of_retries(results.earlier, results.tonight)) {
+      c.findings.push_back(*retries);
+      // The reruns take tonight's kernel from this result, which for a flaky case is an earlier one.
+      const StoredCase& retried = *retried_result_in(results.tonight);
+      if (c.latest_failure_rate.failed == 0 && (retries->needs_comparison || !races_in(retried).empty()))
+        c.linked_result = retried;
+    }
   }
   return out;
 }
