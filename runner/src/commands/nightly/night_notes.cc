@@ -10,6 +10,7 @@
 #include "commands/nightly/nightly_report_html.h"
 #include "commands/nightly/nightly_report_text.h"
 #include "commands/nightly/retry_history.h"
+#include "commands/nightly/tested_tree.h"
 #include "report/history.h"
 #include "report/unchecked_text.h"
 
@@ -150,7 +151,7 @@ class ConfigurationNotes {
 
   void add_build_notes() {
     if (fs::exists(dir_ / "build.log"))
-      for (const std::string& text : unused_variable_warnings_of(row_))
+      for (const std::string& text : unused_request_warnings_of(night_, row_))
         add(Topic::remark, "warning: " + text);
     if (const std::vector<std::string> error = lines_of_file(dir_ / "compile-error"); !error.empty()) {
       add_problem("problems", error.front(), Topic::compile_error);

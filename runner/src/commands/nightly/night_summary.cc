@@ -10,6 +10,7 @@
 #include "base/valid_text.h"
 #include "commands/nightly/night_notes.h"
 #include "commands/nightly/night_summary_text.h"
+#include "commands/nightly/tested_tree.h"
 
 namespace o2lab {
 
@@ -26,6 +27,10 @@ void add_notes_of_night(const Night& night, NightSummary& summary) {
   std::vector<std::string> unfinished;
   for (int shard = 0; shard < night.shard_count(); ++shard)
     if (!fs::exists(night.shard_file(shard, "done"))) unfinished.push_back(std::to_string(shard));
+  if (const std::string branch = untested_branch_of(night); !branch.empty())
+    summary.notes.push_back(
+        {NightNote::Topic::untested_tree, "",
+         fmt::format("--git {}: another kernel was tested instead: unset KERNEL, or omit --git", branch)});
   const std::vector<std::string> earlier = lines_of_file(night.dir / "earlier-findings");
   for (const std::string& line : earlier) summary.notes.push_back({NightNote::Topic::problem, "", line});
   for (const std::string& shard : unfinished)

@@ -11,6 +11,7 @@ namespace o2lab {
 struct NightNote {
   /// The report lists the notes in this order.
   enum class Topic {
+    untested_tree,
     compile_error,
     new_failure,
     new_report,

@@ -77,6 +77,8 @@ std::string night_headline(const NightSummary& summary) {
     if (const ptrdiff_t count = std::ranges::count(summary.notes, topic, &NightNote::topic); count > 0)
       parts.push_back(fmt::format("{} {}", count, count == 1 || plural == nullptr ? singular : plural));
   };
+  if (std::ranges::count(summary.notes, Kind::untested_tree, &NightNote::topic) > 0)
+    parts.emplace_back("the branch of --git was not tested");
   if (!summary.investigations.empty() && !summary.investigations.front().culprit.empty())
     parts.push_back(summary.investigations.front().culprit + " breaks " +
                     what_broke(summary.investigations.front()));

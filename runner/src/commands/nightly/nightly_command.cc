@@ -11,6 +11,7 @@
 #include "commands/nightly/night_plan.h"
 #include "commands/nightly/night_scheduler.h"
 #include "commands/nightly/night_summary_text.h"
+#include "commands/nightly/tested_tree.h"
 #include "kernel/lockdep_build.h"
 #include "run/run_trials.h"
 
@@ -154,9 +155,6 @@ class NightActions {
       if (const std::string fork = tree.merge_base_with(base); fork.empty())
         fmt::print("== --base {}: the tree has no merge base, so that commit itself is the base\n",
                    options_.base);
-      else if (fork != base && tree.changed_files(fork).empty())
-        fmt::print("== --base {}: the tree equals the merge base, so that commit itself is the base\n",
-                   options_.base);
       else
         base = fork;
       table = rows_concerned_by(table, changed_files = tree.changed_files(base));
@@ -167,6 +165,7 @@ class NightActions {
     night_.table = table;
     night_.start(shards, NightMatrix(options_.dir).json.value("night", ""));
     write_lines(night_.dir / "earlier-findings", findings);
+    record_requested_branch(night_);
     if (!base.empty()) write_lines(night_.dir / "base.commit", {base});
     if (!base.empty()) write_lines(night_.changed_files_file(), changed_files);
     if (!base.empty() && std::ranges::count(table, kLockdepFlavour, &Configuration::kernel) > 0)

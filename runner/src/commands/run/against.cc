@@ -55,6 +55,13 @@ int run_against(const RunArguments& given, const StopFd& stop) {
   // Bad input in the second kernel is reported before the builds for the cases.
   for (const std::string& kernel : {options.run.flavour, options.against})
     ensure_kernel_built(options.run.repository, kernel, stop, stderr);
+  // Two runs of one build measure the noise, so this is no error.
+  if (std::error_code ignored;
+      fs::equivalent(load_kernel(options.run.repository, options.run.flavour).dir,
+                     load_kernel(options.run.repository, options.against).dir, ignored))
+    options.run.warnings.push_back(
+        fmt::format("--against: {} and {} are the same build, so no change is tested",
+                    kernel_name_for_users(options.run.flavour), kernel_name_for_users(options.against)));
   // Each case runs on the two kernels, whichever kernel it names.
   std::vector<RegisteredCase> unpinned;
   for (const RegisteredCase* one : cases_selected_by(options))
