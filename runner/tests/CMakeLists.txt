@@ -61,6 +61,7 @@ o2lab_test(bundle-accelerator scripts 300 runner/tests/scripts/bundle_accelerato
 o2lab_test(night-culprit scripts 600 runner/tests/scripts/night_culprit_test.sh)
 o2lab_test(thirty-nights scripts 900 runner/tests/scripts/thirty_nights_test.sh)
 o2lab_test(night-excuses scripts 900 runner/tests/scripts/night_excuses_test.sh)
+o2lab_test(night-mail scripts 600 runner/tests/scripts/night_mail_test.sh)
 o2lab_test(ci-files scripts 300 runner/tests/ci/files_test.sh)
 o2lab_test(host-checks scripts 300 runner/tests/scripts/host_checks_test.sh)
 o2lab_test(launcher scripts 300 runner/tests/scripts/launcher_test.sh)

@@ -11,5 +11,7 @@ out=$FAKE/kernels/$hash
 mkdir -p "$out" "$O2LAB_ROOT/build/kernel"
 for file in "$KERNEL_SRC"/A.*; do cp "$file" "$out"; done
 echo "$hash" >"$out/hash"
-echo "{\"present_fixes\": [$fixes], \"source\": {\"kind\": \"tree\", \"path\": \"$KERNEL_SRC\", \"version\": \"$version\"}}" >"$out/build.json"
+kind=tree
+if [[ $KERNEL_SRC == *@latest ]]; then kind=debian version=${KERNEL_SRC%@*}.1-1; fi
+echo "{\"present_fixes\": [$fixes], \"source\": {\"kind\": \"$kind\", \"path\": \"$KERNEL_SRC\", \"version\": \"$version\"}}" >"$out/build.json"
 ln -sfn "$out" "$O2LAB_ROOT/build/kernel/$KERNEL"

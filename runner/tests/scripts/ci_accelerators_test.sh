@@ -60,7 +60,7 @@ check 'the printed command has the accelerator and the clock' grep -qE 'reproduc
 all=MOCK_KVM=no pipeline 'a night without KVM does not call the failure fixed' 1 \
   '^main: A.Two: it cannot be repeated here with --accel kvm --clock skip: /dev/kvm does not exist$'
 commit 'fix the race' A.Two=
-pipeline 'a night with KVM sees the fix' 0 ': nothing new$'
+pipeline 'a night with KVM sees the fix' 0 ': nothing new \['
 
 commit 'add another race' A.Three=kvm-timeout
 report=MOCK_KVM=no pipeline 'a report job without KVM concludes nothing' 1 'A.Three fails in main; the search for the cause continues'

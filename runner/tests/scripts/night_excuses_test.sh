@@ -15,25 +15,25 @@ night() {
   commit "$1" "${@:4}"
   nightly "$1" "$2" "$3"
 }
-quiet=': nothing new$'
+quiet=': nothing new \['
 
 night 'all cases pass' 0 "$quiet"
-night 'a bug returns' 1 'a bug returns.* breaks A.One; 1 new failure$' A.One=known
+night 'a bug returns' 1 'a bug returns.* breaks A.One; 1 new failure \[' A.One=known
 night 'the returned bug stays red' 1 'A.One: still failing: .*caused by .*a bug returns'
 
 rm -r "$nights"
 night 'one case has a known bug' 0 "$quiet" A.One= A.Three=known
 night 'the known bug stays as it is' 0 "$quiet"
 check 'a steady known bug costs no rerun' test "$(wc -l <"$fake/ran")" = 3
-night 'the symptom spreads' 1 'spreads.* breaks A.One; 1 new failure$' A.One=known
+night 'the symptom spreads' 1 'spreads.* breaks A.One; 1 new failure \[' A.One=known
 rm -r "$nights/history"
-night 'the spread stays red when the history has no pass' 1 'nothing new; 1 still failing$'
+night 'the spread stays red when the history has no pass' 1 '1 still failing; nothing new \['
 printf '%s\n' '[[expected]]' 'case = "A.One"' 'reason = "r"' 'link = "l"' 'expires = 2099-01-01' >"$tmp/accepted.toml"
 echo "main | cases | KERNEL | | --expected $tmp/accepted.toml" >"$tmp/table"
 night 'accepting one failure keeps the known bugs' 0 "$quiet"
-night 'the excused finding changes' 1 'changes.* breaks A.Three; 1 new failure$' A.Three=changed
-night 'the changed finding stays red' 1 'nothing new; 1 still failing$'
-night 'the changed finding is still red' 1 'nothing new; 1 still failing$'
+night 'the excused finding changes' 1 'changes.* breaks A.Three; 1 new failure \[' A.Three=changed
+night 'the changed finding stays red' 1 '1 still failing; nothing new \['
+night 'the changed finding is still red' 1 '1 still failing; nothing new \['
 night 'the change is reverted' 0 "$quiet" A.Three=known
 echo known >"$fake/A.Two"
 night 'the last good kernel has the finding too' 0 "$quiet"
@@ -72,7 +72,7 @@ install -D /dev/null "$tree/cases/bugs/failing-bug/bug.toml"
 printf '%s\n' 'suites | suites | stock | | pjdfstest' 'bugs | bugs | stock | |' >"$tmp/table"
 echo '{"bad": {"shown": 1, "other_failures": 1}}' >"$fake/reproduction"
 echo timeout | tee "$fake/A.Suite" >"$fake/A.Bug"
-nightly 'the failed test of a suite counts once' 1 ': 2 new failures$' --dir "$tmp/kinds"
+nightly 'the failed test of a suite counts once' 1 ': 2 new failures \[' --dir "$tmp/kinds"
 echo damage >"$fake/A.Bug"
 nightly 'the other failures of a reproducer are told apart' 1 '^bugs: failing-bug: new: audit fsck_clean' --dir "$tmp/kinds"
 summary

@@ -64,7 +64,7 @@ ln -s "$tmp/elsewhere" "$cache/kernel/work/moved"
 touch -h -d '9 days ago' "$cache/kernel/work/moved"
 exec 5>"$cache/image/.lock"
 flock 5
-nightly 'a failure is new only once' 0 ': nothing new; [234] still failing$' --only main,bugs --keep 2
+nightly 'a failure is new only once' 0 ': [234] still failing; nothing new \[' --only main,bugs --keep 2
 exec 5>&-
 check 'what is in use or is not ours stays' \
   test -d "$cache/kernel/lab-read" -a -L "$cache/kernel/work/moved" -a -d "$cache/image/root-locked" -a -d "$nights/20200101T000000Z-bug-XYZ"
@@ -252,12 +252,12 @@ pipeline() {
   nightly "CI: $1" "$2" "$3" report
 }
 export FAIL_ON=continuing BUDGET=1h
-pipeline 'the first schedule' 1 ': 1 new failure$'
+pipeline 'the first schedule' 1 ': 1 new failure \['
 commit 'break another case' A.Three=timeout
 commit harmless
-KERNEL_GIT=$linux pipeline 'the report bisects' 1 'break another case.* breaks A.Three; 1 new failure; 1 still failing$'
+KERNEL_GIT=$linux pipeline 'the report bisects' 1 'break another case.* breaks A.Three; 1 new failure; 1 still failing \['
 check 'CI: junit.xml has the cases' grep -q '<testsuites .* tests="3" failures="2"' "$tmp/artifacts/report/junit.xml"
-pipeline 'running all jobs again does not make them green' 1 'nothing new; 2 still failing$'
+pipeline 'running all jobs again does not make them green' 1 '2 still failing; nothing new \['
 export FAIL_ON=new
 SHARDS=2 pipeline 'a lost shard' 1 '^shard 1 did not finish'
 check 'CI: a lost case is named' grep -q 'lost: it should have run in shard 1' "$tmp/artifacts/report/summary.md"

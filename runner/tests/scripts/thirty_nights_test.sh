@@ -19,7 +19,7 @@ night() {
   "${launcher[@]}" >"$tmp/out" 2>&1 || code=$?
   ci_code=$code
   ((code != 0)) || NOTIFY='' "${launcher[@]}" report --fail-on continuing >/dev/null || ci_code=$?
-  headline=$(sed -E 's/^nightly run [0-9TZ]+: //; s/ [0-9a-f]{12} / /; q' "$tmp/mail")
+  headline=$(sed -E 's/^nightly run [0-9TZ]+: //; s/ \[[^][]*\]$//; s/ [0-9a-f]{12} / /; q' "$tmp/mail")
   printf -v name 'night %2d  %-32s exit %d, in CI %d  %s' $((++number)) "$1" "$code" "$ci_code" "$headline"
   if [[ "$code $ci_code $headline" == "${*:2}" ]]; then ok "$name"; else not_ok "$name" "wanted: ${*:2}" "$(tail -n 25 "$tmp/out")"; fi
   ((number % 10 != 0)) || sizes+=("$(du -sk --exclude=linux "$nights" | cut -f1)")
@@ -36,7 +36,7 @@ quiet_night
 quiet_night
 quiet_night
 flake
-night 'A.One times out once again' 0 0 'nothing new; 1 flaky'
+night 'A.One times out once again' 0 0 '1 flaky; nothing new'
 quiet_night
 echo retried >"$fake/once-A.Two"
 night 'an attempt is retried' 0 0 'nothing new; 1 retry'
@@ -44,21 +44,21 @@ quiet_night
 commit 'before the regression'
 commit 'always time out' A.One=timeout
 night 'the flaky case always fails' 1 1 'commit ("always time out") breaks A.One; 1 new failure'
-night '' 0 1 'nothing new; 1 still failing'
+night '' 0 1 '1 still failing; nothing new'
 check 'a continuing failure keeps its culprit' grep -q 'still failing: .*caused by commit .*always time out' "$tmp/mail"
 for rule in new:0 continuing:1; do
   NOTIFY='' "${launcher[@]}" report --fail-on "${rule%:*}" --export "$tmp/export-${rule%:*}" >/dev/null || true
   check "--fail-on ${rule%:*}: junit.xml agrees with the exit code" grep -q "<testsuites .* failures=\"${rule#*:}\"" "$tmp/export-${rule%:*}/junit.xml"
 done
-ONLY=gfs2 night 'the failing case does not run' 0 1 'nothing new; 1 still failing; 3 of the items of main did not run'
+ONLY=gfs2 night 'the failing case does not run' 0 1 '1 still failing; nothing new; 3 of the items of main did not run'
 commit 'damage the volume' A.One=damage
 night 'second defect in the same case' 1 1 'commit ("damage the volume") breaks A.One; 1 new failure'
-night '' 0 1 'nothing new; 1 still failing'
+night '' 0 1 '1 still failing; nothing new'
 commit 'fix both' A.One=
 quiet_night 'both are fixed'
 echo skip >"$fake/all-gfs2"
 night 'gfs2 skips all its cases' 1 1 '4 losses of coverage'
-night '' 0 1 'nothing new; 4 still untested'
+night '' 0 1 '4 still untested; nothing new'
 rm "$fake/all-gfs2"
 quiet_night 'gfs2 runs again'
 quiet_night

@@ -7,11 +7,14 @@
 #include "base/installed.h"
 #include "base/parse_json.h"
 #include "base/shell_words.h"
+#include "base/strings.h"
 #include "commands/nightly/investigation_trials.h"
 #include "commands/nightly/night_accelerators.h"
+#include "commands/nightly/night_builds.h"
 #include "commands/nightly/night_cases.h"
 #include "commands/nightly/night_matrix.h"
 #include "commands/nightly/retry_history.h"
+#include "kernel/source_commit.h"
 #include "report/json.h"
 #include "stats/moved_finding.h"
 
@@ -19,11 +22,26 @@ namespace o2lab {
 
 namespace {
 
-std::string command_with_variables(const Night& night, const Configuration& row,
-                                   std::vector<std::string> arguments) {
+using ArgumentsForRow = std::function<std::vector<std::string>(const Configuration&)>;
+
+/// Returns a command that uses tonight's source even after its tree has moved on, or Debian has a newer
+/// package.
+std::string command_for_source(const Night& night, Configuration row, const std::string& commit,
+                               const ArgumentsForRow& arguments_for) {
+  std::string out;
+  const nlohmann::json source = try_parse_json(read_file_or_empty(night.dir_of(row) / "source.json"));
+  if (!commit.empty() && !commit.ends_with(kDirtySuffix)) {
+    const std::string copy = fmt::format("linux-{:.12}", commit);
+    out = fmt::format("git -C {} archive --prefix={}/ {:.12} | tar x && ",
+                      shell_line({contains(row.kernel(), "/") ? row.kernel() : row.source()}), copy, commit);
+    row = row_for_tree(row, "./" + copy);
+  } else if (std::string& name = row.variables["KERNEL_SRC"];
+             name.ends_with("@latest") && source.contains("package_version")) {
+    name = name.substr(0, name.rfind('@') + 1) + source.value("package_version", "");
+  }
+  std::vector<std::string> arguments = arguments_for(row);
   if (const auto option = std::ranges::find(arguments, "--kernel"); arguments.end() - option > 1)
     option[1] = kernel_name_for_users(option[1]);
-  std::string out;
   for (const auto& [name, value] : night.command(row, {}, {}).env)
     if (row.variables.contains(name) && !value.empty())
       out += fmt::format("{}={} ", name, shell_line({value}));
@@ -47,10 +65,14 @@ Investigation investigation_of(const Night& night, const Configuration& row,
   std::map<std::string, std::string> options{
       {"--seed", std::to_string(out.seed)}, {"--jobs", ""}, {"--selection", ""}};
   if (standing.is_excused && !stands_for_retries(standing.finding)) options["--known-bugs"] = "strict";
-  out.command = command_with_variables(
-      night, row,
-      concatenated({{"run"}, run_arguments_for(night, row, {out.item}, options, out.accel_and_clock)}));
   out.search.bad = comparison.kernels.at(failed.linked_result.run_id);
+  out.command = command_for_source(night, row, out.search.bad.commit, [&](const Configuration& pinned) {
+    return concatenated(
+        {{"run"}, run_arguments_for(night, pinned, {out.item}, options, out.accel_and_clock)});
+  });
+  if (const auto run = std::ranges::find(comparison.runs, failed.linked_result.run_id, &StoredRun::id);
+      run != comparison.runs.end())
+    out.case_dir = fs::path(run->dir) / failed.linked_result.case_dir;
   out.search.trials[kBadEnd] = kTrialBad;
   out.saved_kernels[kBadEnd] = fs::path(night.name()) / row.name / "kernels";
   const auto good_run = std::ranges::find(comparison.runs, standing.last_good_run_id, &StoredRun::id);
@@ -117,7 +139,9 @@ void Investigations::add_compile_error(const Configuration& row) {
   one.night = night_.name();
   one.row = row;
   one.finding.summary = error[0];
-  one.command = command_with_variables(night_, row, {"build", kernel_name_for_users(row.kernel())});
+  one.command = command_for_source(night_, row, error[1], [](const Configuration& pinned) {
+    return std::vector<std::string>{"build", kernel_name_for_users(pinned.kernel())};
+  });
   one.search.is_for_build = true;
   one.search.good.commit = good;
   one.search.bad.commit = error[1];

@@ -23,6 +23,7 @@ struct Investigation {
   CulpritSearch search;
   std::string patch_bisection;  ///< the run directory of an unfinished `o2lab bisect`
   std::string command;          ///< reproduces the finding
+  std::string case_dir;         ///< has the log of the failure
   std::string ended_in;         ///< the night of the result; empty while the search continues
   std::string culprit, remark;
   bool is_on_good_kernel = false;
@@ -39,7 +40,7 @@ struct Investigation {
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Investigation, night, row, item, flavour, seed,
                                                 accel_and_clock, finding, bug, older_findings, saved_kernels,
                                                 search, patch_bisection, command, ended_in, culprit, remark,
-                                                is_on_good_kernel, reruns)
+                                                is_on_good_kernel, reruns, case_dir)
 
 Investigation investigation_of(const Night& night, const Configuration& row,
                                const NightComparison& comparison, const NightlyCase& failed,

@@ -109,8 +109,9 @@ std::string KernelTree::fetch_branch() {
   const std::string branch =
       contains(git, "#") && !git.ends_with('#') ? git.substr(git.find('#') + 1) : "HEAD";
   fmt::print("== fetching {}\n", branch);
-  // The refs keep the last good commits of a branch that is rebased.
-  constexpr size_t kMaxRefs = 30;
+  // The refs keep the commits of a branch that is rebased, for bisections and for the commands in old
+  // reports.
+  constexpr size_t kMaxRefs = 60;
   const std::vector<std::string> refs = query({"for-each-ref", "--format=%(refname)", "refs/nights"});
   for (size_t i = 0; i + kMaxRefs < refs.size(); ++i) query({"update-ref", "-d", refs[i]});
   return fetch(branch, "refs/nights/" + compact_utc_time(Clock::now()));

@@ -14,6 +14,7 @@
 #include "commands/nightly/night_cases.h"
 #include "commands/nightly/night_items.h"
 #include "kernel/build_error.h"
+#include "kernel/builds.h"
 #include "kernel/kernel_ref.h"
 #include "kernel/source_commit.h"
 #include "report/json.h"
@@ -71,20 +72,37 @@ std::vector<std::string> fixes_of_root(const fs::path& root) {
   return fixes;
 }
 
+/// The name of a flavour stands for all of the lab's patches, so a build with other patches is described.
+std::string name_and_version_of(const Configuration& row, const nlohmann::json& info) {
+  const nlohmann::json patches = info.value("patches", nlohmann::json::array());
+  const auto fixes = row.variables.find("FIXES");
+  if (!patches.empty() &&
+      ((fixes != row.variables.end() && !fixes->second.empty() && fixes->second != "all") ||
+       std::any_of(patches.begin(), patches.end(),
+                   [](const nlohmann::json& patch) { return patch.value("origin", "") == "other"; }))) {
+    KernelBuild build;
+    build.release = info.value("release", "");
+    build.info = info;
+    return describe(build);
+  }
+  const bool is_unpatched =
+      KernelRef(row.kernel()).is_flavour() && info.contains("patches") && patches.empty();
+  return fmt::format("{}{} {}", kernel_name_for_users(row.kernel()), is_unpatched ? "@none" : "",
+                     info.at("source").value("version", ""));
+}
+
 void record_build(const Night& night, const Configuration& row) {
   const fs::path build = night.root_of(row) / "build", dir = night.dir_of(row);
   link_builds(build / "kernel", dir / "kernels");
   const nlohmann::json info = parse_json(read_file(build / "main-kernel/build.json"));
   const std::string commit = source_commit_of(build / "main-kernel");
-  write_file(dir / "source.json", pretty_json({{"night", night.name()},
-                                               {"commit", commit},
-                                               {"fixes", fixes_of_root(night.root_of(row))}}));
-  const bool is_unpatched =
-      KernelRef(row.kernel()).is_flavour() && info.contains("patches") && info.at("patches").empty();
-  const std::string name = kernel_name_for_users(row.kernel()) + (is_unpatched ? "@none" : "");
-  write_lines(dir / "built",
-              {trimmed(fmt::format("{} {} {:.12}{}", name, info.at("source").value("version", ""), commit,
-                                   commit.ends_with(kDirtySuffix) ? kDirtySuffix : ""))});
+  nlohmann::json source{
+      {"night", night.name()}, {"commit", commit}, {"fixes", fixes_of_root(night.root_of(row))}};
+  if (info.at("source").value("kind", "") == "debian")
+    source["package_version"] = info["source"].value("version", "");
+  write_file(dir / "source.json", pretty_json(source));
+  write_lines(dir / "built", {trimmed(fmt::format("{} {:.12}{}", name_and_version_of(row, info), commit,
+                                                  commit.ends_with(kDirtySuffix) ? kDirtySuffix : ""))});
 }
 
 /// Without a base, every failure is new, so a base that does not build is no problem.

@@ -12,6 +12,7 @@
 #include "commands/nightly/retry_history.h"
 #include "commands/nightly/tested_tree.h"
 #include "report/history.h"
+#include "report/text.h"
 #include "report/unchecked_text.h"
 
 namespace o2lab {
@@ -22,6 +23,16 @@ using Topic = NightNote::Topic;
 
 bool is_older_than_a_month(const std::string& night) {
   return night < compact_utc_time(Clock::now() - std::chrono::days(30));
+}
+
+/// The fuzzer has a new seed each night, so it can find an old bug at any time. Returns why tonight's changes
+/// have not caused the failure; empty if they may have.
+std::string reason_for_old_bug(const NightlyCase& one, const Investigation* search) {
+  if (!one.key.name.starts_with("Fuzz.")) return "";
+  if (search != nullptr && search->is_on_good_kernel) return "the last good kernel has it too";
+  const std::string& kernel = one.run_failure_rates.back().kernel_hash;
+  const auto first = std::ranges::find(one.run_failure_rates, kernel, &RunFailureRate::kernel_hash);
+  return kernel.empty() || first->is_in_latest_nightly ? "" : "the kernel is that of run " + first->run_id;
 }
 
 /// Adds the notes of one configuration to the summary.
@@ -54,7 +65,7 @@ class ConfigurationNotes {
     add_frequent_races(comparison);
     add_changes(comparison.report);
     add_gaps();
-    add_unchecked();
+    add_unchecked_and_hosts();
     add_lack_of_time();
     add_open_findings();
     if (!comparison.report.cases.empty()) write_comparison(comparison);
@@ -64,8 +75,8 @@ class ConfigurationNotes {
   bool has_verdict() const { return std::ranges::any_of(results_, &ItemResult::has_verdict); }
 
  private:
-  void add(Topic topic, const std::string& text) {
-    summary_.notes.push_back({topic, row_.name, text});
+  void add(Topic topic, const std::string& text, const std::string& item = "") {
+    summary_.notes.push_back({topic, row_.name, text, item});
     if (summary_.notes.back().is_new()) entry_["has_news"] = true;
   }
 
@@ -109,9 +120,12 @@ class ConfigurationNotes {
         text);
   }
 
-  void add_unchecked() {
+  void add_unchecked_and_hosts() {
     std::vector<CaseResult> cases;
-    for (NightRun& one : runs_of(night_, row_)) std::ranges::move(one.run.cases, std::back_inserter(cases));
+    for (NightRun& one : runs_of(night_, row_)) {
+      if (const std::string host = host_of(one.run); !host.empty()) summary_.hosts.insert(host);
+      std::ranges::move(one.run.cases, std::back_inserter(cases));
+    }
     if (const std::string text = unchecked_text(cases); !text.empty())
       add(Topic::unchecked, "not checked: " + text);
   }
@@ -216,8 +230,11 @@ class ConfigurationNotes {
           "{}: {}: {}{}{}", name, has_base ? "also on the base" : "still failing", standing.finding.summary,
           has_search && !search->culprit.empty() ? "; caused by " + search->culprit : "", under_tcg);
       keep_open(one.key.name, true, continuing);
-      if (standing.novelty != Novelty::is_new) return add(Topic::still_failing, continuing);
-      return add(Topic::new_failure, fmt::format("{}: new: {}", name, text));
+      if (standing.novelty != Novelty::is_new) return add(Topic::still_failing, continuing, name);
+      if (const std::string reason = reason_for_old_bug(one, has_search ? &*search : nullptr);
+          !reason.empty())
+        return add(Topic::newly_found, fmt::format("{}: newly found; {}: {}", name, reason, text), name);
+      return add(Topic::new_failure, fmt::format("{}: new: {}", name, text), name);
     }
   }
 
@@ -226,8 +243,10 @@ class ConfigurationNotes {
     for (const Investigation& one : investigations)
       if (one.row.name == row_.name && one.night != night_.name() && one.ended_in == night_.name() &&
           one.reruns.is_unfixed_regression() && one.reruns.reported_in.empty())
-        add(Topic::new_failure, fmt::format("{}: new: {} (shown by reruns of the kernel of {})", one.item,
-                                            one.finding.summary, one.night));
+        add(Topic::new_failure,
+            fmt::format("{}: new: {} (shown by reruns of the kernel of {})", one.item, one.finding.summary,
+                        one.night),
+            one.item);
   }
 
   /// The base runs only selected cases, so its rates cannot be compared in this way.

@@ -11,6 +11,7 @@
 #include "commands/nightly/night_notes.h"
 #include "commands/nightly/night_summary_text.h"
 #include "commands/nightly/tested_tree.h"
+#include "worker/host_info.h"
 
 namespace o2lab {
 
@@ -54,7 +55,8 @@ NightSummary write_night_report(Night& night) {
   const bool has_base = !night.base().empty();
   NightSummary out{.night = night.name(),
                    .matrix = NightMatrix(has_base ? night.dir : night.options.dir),
-                   .kept_nights = night.kept_nights()};
+                   .kept_nights = night.kept_nights(),
+                   .tested_tree = tested_tree_text(night)};
   add_notes_of_night(night, out);
   Investigations investigations(night);
   bool has_verdict = false, has_findings = !out.notes.empty();
@@ -80,6 +82,7 @@ NightSummary write_night_report(Night& night) {
   std::ranges::stable_sort(out.investigations, {},
                            [](const Investigation& one) { return one.culprit.empty(); });
   std::ranges::stable_sort(out.notes, {}, &NightNote::topic);
+  if (out.hosts.empty()) out.hosts.insert(host_info().at("name"));
   out.exit_code =
       std::ranges::any_of(out.notes,
                           [&](const NightNote& note) { return fails_night(note, night.options.fail_on); })

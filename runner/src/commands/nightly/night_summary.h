@@ -14,6 +14,7 @@ struct NightNote {
     untested_tree,
     compile_error,
     new_failure,
+    newly_found,  ///< a new failure of the fuzzer whose cause an earlier kernel had too
     new_report,
     lost_coverage,
     slowdown,
@@ -28,6 +29,7 @@ struct NightNote {
   Topic topic;
   std::string configuration;  ///< empty for the whole night
   std::string text;
+  std::string item = {};  ///< set if the note reports a failure of this case
 
   bool is_new() const { return topic < Topic::problem; }
   std::string line() const { return configuration.empty() ? text : configuration + ": " + text; }
@@ -39,6 +41,8 @@ struct NightSummary {
   std::vector<std::string> configurations = {}, kept_nights = {};
   std::vector<Investigation> investigations = {};  ///< those that are open or have ended in this night
   std::vector<NightNote> notes = {};
+  std::string tested_tree = {};
+  std::set<std::string> hosts = {};  ///< on which cases have run
   int exit_code = 0;
 };
 

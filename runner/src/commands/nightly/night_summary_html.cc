@@ -16,7 +16,7 @@ constexpr const char* kNightCss = R"(
 table { border-collapse: collapse; } td, th { padding: 3px 10px; border-bottom: 1px solid #8884; text-align: left; white-space: nowrap; }
 tr:first-child th { position: sticky; top: 0; background: Canvas; } tr + tr th { font-weight: 400; } td a { color: inherit; }
 .pass { background: #2a43; } .fail, .error { background: #e336; } .known { background: #ea24; } .skip, .never, dt { color: #888; }
-.tonight { font-weight: 700; } h1, h2, li, dd { overflow-wrap: anywhere; }
+.tonight { font-weight: 700; } h1, h2, p, li, dd { overflow-wrap: anywhere; }
 dl { display: grid; grid-template-columns: max-content 1fr; gap: 4px 12px; } dd { margin: 0; font-family: monospace; }
 )";
 
@@ -68,7 +68,10 @@ std::string night_html(const NightSummary& summary) {
 )",
       escape_html(night_headline(summary)), kNightCss);
   for (const CulpritText& culprit : culprit_texts(summary)) {
-    out += fmt::format("<h2>{}</h2><dl>", escape_html(culprit.title));
+    out += fmt::format("<h2>{}</h2>", escape_html(culprit.title));
+    for (const NightNote* note : culprit.notes)
+      out += fmt::format("<p>{}</p>\n", escape_html(line_of(*note)));
+    out += "<dl>";
     for (const auto& [label, value] : culprit.fields)
       out += fmt::format("<dt>{}</dt><dd>{}</dd>\n", label, escape_html(value));
     out += "</dl>";

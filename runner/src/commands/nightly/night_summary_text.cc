@@ -7,6 +7,7 @@
 
 #include "base/count_text.h"
 #include "base/strings.h"
+#include "report/case_log.h"
 #include "report/markdown.h"
 #include "report/text.h"
 
@@ -47,15 +48,55 @@ std::string bisection_text(const CulpritSearch& search) {
                            format_count_with_noun(commits, "commit"), unbuildable);
 }
 
+/// Returns the path of a file of the failed case; empty if there is no such file, or its night is removed.
+std::string file_of_case(const Investigation& one, const char* name) {
+  const fs::path file = fs::path(one.case_dir) / name;
+  std::error_code ignored;
+  return !one.case_dir.empty() && fs::exists(file, ignored) ? file.native() : "";
+}
+
+/// Returns the notes about the failure that `search` has investigated.
+std::vector<const NightNote*> notes_about(const NightSummary& summary, const Investigation& search) {
+  std::vector<const NightNote*> out;
+  for (const NightNote& note : summary.notes)
+    if (note.configuration == search.row.name && contains(note.text, search.finding.summary) &&
+        (search.item.empty() ? note.topic == NightNote::Topic::compile_error : note.item == search.item))
+      out.push_back(&note);
+  return out;
+}
+
+/// Counts the items of a configuration by tonight's result. "left" counts those that have not run.
+std::map<std::string, size_t> count_items(const NightSummary& summary, const std::string& name) {
+  std::map<std::string, size_t> out;
+  for (const nlohmann::json& cell : summary.matrix.cells_of(name)) {
+    const std::string result = cell.value("result", "skip");
+    ++out[cell.value("night", "") != summary.night ? "left" : result == "error" ? "fail" : result];
+  }
+  return out;
+}
+
+/// Returns a text such as "linux#next 0123456789ab on host: 340 passed, 0 failed, 3 known".
+std::string tree_and_counts_text(const NightSummary& summary) {
+  std::map<std::string, size_t> totals;
+  for (const std::string& name : summary.configurations)
+    for (const auto& [result, count] : count_items(summary, name)) totals[result] += count;
+  const std::set<std::string>& hosts = summary.hosts;
+  std::string out =
+      fmt::format("{} on {}: {} passed, {} failed", summary.tested_tree,
+                  hosts.size() == 1 ? *hosts.begin() : format_count_with_noun(hosts.size(), "host"),
+                  totals["pass"], totals["fail"]);
+  if (totals["known"] > 0) out += fmt::format(", {} known", totals["known"]);
+  if (totals["skip"] > 0) out += fmt::format(", {} skipped", totals["skip"]);
+  return out;
+}
+
 std::vector<std::string> overview_row(const NightSummary& summary, const std::string& name) {
   const nlohmann::json &entry = summary.matrix.entry_of(name), &cells = summary.matrix.cells_of(name);
-  std::map<std::string, size_t> counts;
+  std::map<std::string, size_t> counts = count_items(summary, name);
   std::multiset<std::string> times;
-  for (const nlohmann::json& cell : cells) {
-    const std::string result = cell.value("result", "skip");
-    ++counts[cell.value("night", "") != summary.night ? "left" : result == "error" ? "fail" : result];
-    if (result != "skip") times.insert(cell.value("time", "").substr(0, 16).replace(10, 1, " "));
-  }
+  for (const nlohmann::json& cell : cells)
+    if (cell.value("result", "skip") != "skip")
+      times.insert(cell.value("time", "").substr(0, 16).replace(10, 1, " "));
   std::vector<std::string> out{name};
   for (const char* result : {"pass", "fail", "known", "skip"}) out.push_back(std::to_string(counts[result]));
   const int seconds = entry.value("seconds", 0);
@@ -84,24 +125,24 @@ std::string night_headline(const NightSummary& summary) {
                     what_broke(summary.investigations.front()));
   add(Kind::compile_error, "configuration does not compile", "configurations do not compile");
   add(Kind::new_failure, "new failure", "new failures");
+  add(Kind::newly_found, "newly found bug", "newly found bugs");
   add(Kind::new_report, "new kernel report", "new kernel reports");
   add(Kind::lost_coverage, "loss of coverage", "losses of coverage");
   add(Kind::slowdown, "slowdown", "slowdowns");
   add(Kind::problem, "problem", "problems");
   if (summary.exit_code == 4) parts.insert(parts.begin(), "nothing ran");
-  if (parts.empty()) parts.emplace_back("nothing new");
+  const bool has_news = !parts.empty();
   add(Kind::still_failing, "still failing");
   add(Kind::still_untested, "still untested");
   add(Kind::flaky, "flaky");
+  // A reader who sees "nothing new" first does not read on.
+  if (!has_news) parts.emplace_back("nothing new");
   add(Kind::retried, "retry", "retries");
   const std::string& main = summary.configurations.at(0);
-  const nlohmann::json& cells = summary.matrix.cells_of(main);
-  if (const ptrdiff_t left =
-          std::count_if(cells.begin(), cells.end(),
-                        [&](const nlohmann::json& cell) { return cell.value("night", "") != summary.night; });
-      left > 0)
+  if (const size_t left = count_items(summary, main)["left"]; left > 0)
     parts.push_back(fmt::format("{} of the items of {} did not run", left, main));
-  return plain_line(fmt::format("nightly run {}: {}", summary.night, fmt::join(parts, "; ")));
+  return plain_line(fmt::format("nightly run {}: {} [{}]", summary.night, fmt::join(parts, "; "),
+                                tree_and_counts_text(summary)));
 }
 
 std::vector<CulpritText> culprit_texts(const NightSummary& summary) {
@@ -119,14 +160,18 @@ std::vector<CulpritText> culprit_texts(const NightSummary& summary) {
                : fmt::format("{} fails in {}; {}", what_broke(one), one.row.name,
                              one.ended_in.empty() ? "the search for the cause continues in the next night"
                                                   : "no commit is named");
+    const std::vector<const NightNote*> notes = notes_about(summary, one);
     CulpritText text{plain_line(title),
-                     {{"finding", one.finding.summary},
+                     {{"finding", notes.empty() ? one.finding.summary : ""},
+                      {"log", file_of_case(one, kCaseLogFileName)},
+                      {"bundle", file_of_case(one, "bundle.tar.zst")},
                       {"reproduce", one.command},
                       {"bad", end_text(one.search, kBadEnd, one.search.bad)},
                       {"last good", end_text(one.search, kGoodEnd, one.search.good)},
                       {"bisection", bisection_text(one.search)},
                       {"remark", one.remark},
-                      {"new in", one.night == summary.night ? "" : one.night}}};
+                      {"new in", one.night == summary.night ? "" : one.night}},
+                     notes};
     std::erase_if(text.fields, [](const auto& field) { return field.second.empty(); });
     for (auto& [label, value] : text.fields) value = plain_line(value);
     out.push_back(std::move(text));
@@ -134,14 +179,23 @@ std::vector<CulpritText> culprit_texts(const NightSummary& summary) {
   return out;
 }
 
+std::string line_of(const NightNote& note) {
+  return plain_line(note.line());
+}
+
 std::vector<std::string> note_lines(const NightSummary& summary) {
   constexpr ptrdiff_t kMaxLines = 20;
+  std::set<const NightNote*> shown;
+  for (const CulpritText& culprit : culprit_texts(summary))
+    shown.insert(culprit.notes.begin(), culprit.notes.end());
+  std::vector<NightNote> notes;
+  for (const NightNote& note : summary.notes)
+    if (!shown.contains(&note)) notes.push_back(note);
   std::vector<std::string> out;
-  for (auto first = summary.notes.begin(), end = first; first != summary.notes.end(); first = end) {
-    for (; end != summary.notes.end() && end->topic == first->topic &&
-           end->configuration == first->configuration;
+  for (auto first = notes.begin(), end = first; first != notes.end(); first = end) {
+    for (; end != notes.end() && end->topic == first->topic && end->configuration == first->configuration;
          ++end)
-      if (end - first < kMaxLines) out.push_back(plain_line(end->line()));
+      if (end - first < kMaxLines) out.push_back(line_of(*end));
     if (end - first > kMaxLines)
       out.push_back(
           NightNote{first->topic, first->configuration, fmt::format("and {} more", end - first - kMaxLines)}
@@ -161,10 +215,12 @@ std::string night_text(const NightSummary& summary) {
   std::string out = night_headline(summary) + "\n\n";
   for (const CulpritText& culprit : culprit_texts(summary)) {
     out += culprit.title + "\n";
+    for (const NightNote* note : culprit.notes) out += line_of(*note) + "\n";
     for (const auto& [label, value] : culprit.fields) out += fmt::format("  {:<11}{}\n", label, value);
     out += "\n";
   }
-  if (!summary.notes.empty()) out += fmt::format("{}\n\n", fmt::join(note_lines(summary), "\n"));
+  if (const std::vector<std::string> lines = note_lines(summary); !lines.empty())
+    out += fmt::format("{}\n\n", fmt::join(lines, "\n"));
   const std::vector<std::vector<std::string>> rows = overview_rows(summary);
   std::vector<size_t> widths(rows.front().size());
   for (const std::vector<std::string>& row : rows)
@@ -182,6 +238,8 @@ std::string night_markdown(const NightSummary& summary) {
   std::string out = fmt::format("## o2lab {}\n\n", markdown_code(night_headline(summary), kMaxBytes));
   for (const CulpritText& culprit : culprit_texts(summary)) {
     out += fmt::format("- **{}**\n", markdown_code(culprit.title, kMaxBytes));
+    for (const NightNote* note : culprit.notes)
+      out += fmt::format("  - {}\n", markdown_code(line_of(*note), kMaxBytes));
     for (const auto& [label, value] : culprit.fields)
       out += fmt::format("  - {}: {}\n", label, markdown_code(value, kMaxBytes));
   }

@@ -17,8 +17,10 @@ std::string night_html(const NightSummary& summary);
 struct CulpritText {
   std::string title;
   std::vector<std::pair<std::string, std::string>> fields;
+  std::vector<const NightNote*> notes = {};  ///< those about its failures; note_lines() omits them
 };
 std::vector<CulpritText> culprit_texts(const NightSummary& summary);
+std::string line_of(const NightNote& note);
 /// Has at most 20 lines for each topic of a configuration.
 std::vector<std::string> note_lines(const NightSummary& summary);
 /// The first row is the heading.

@@ -97,12 +97,13 @@ std::string nightly_report_headline(const NightlyReport& nightly) {
   add(items_marked_new(nightly.kernel_reports).size(), "new kernel report", "new kernel reports");
   const size_t newly_skipped = items_marked_new(nightly.missing_cases).size();
   add(newly_skipped, "case is now skipped", "cases are now skipped");
-  const std::string news = parts.empty() ? "Nothing new" : fmt::format("{}", fmt::join(parts, ", "));
-  parts = {news};
+  const bool has_news = !parts.empty();
+  if (has_news) parts = {fmt::format("{}", fmt::join(parts, ", "))};
   add(nightly.cases_with_status(CaseStatus::still_failing).size(), "still failing", "still failing");
   add(static_cast<size_t>(std::ranges::count_if(nightly.missing_cases, &MissingCase::is_lost)) -
           newly_skipped,
       "still skipped", "still skipped");
+  if (!has_news) parts.emplace_back(parts.empty() ? "Nothing new" : "nothing new");
   return fmt::format("{}", fmt::join(parts, "; "));
 }
 
