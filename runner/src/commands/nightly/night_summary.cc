@@ -90,7 +90,7 @@ NightSummary write_night_report(Night& night) {
           : 0;
   if (!has_verdict && !has_findings) out.exit_code = 4;
   out.matrix.json.update(
-      {{"order", out.configurations}, {"headline", night_headline(out)}, {"exit_code", out.exit_code}});
+      {{"order", out.configurations}, {"headline", night_verdict_line(out)}, {"exit_code", out.exit_code}});
 
   write_file(night.dir / "report.txt", night_text(out));
   write_file(night.dir / "summary.md", night_markdown(out));

@@ -111,7 +111,7 @@ std::vector<std::string> overview_row(const NightSummary& summary, const std::st
 
 }  // namespace
 
-std::string night_headline(const NightSummary& summary) {
+std::string night_verdict_line(const NightSummary& summary) {
   using Kind = NightNote::Topic;
   std::vector<std::string> parts;
   const auto add = [&](Kind topic, const char* singular, const char* plural = nullptr) {
@@ -141,8 +141,11 @@ std::string night_headline(const NightSummary& summary) {
   const std::string& main = summary.configurations.at(0);
   if (const size_t left = count_items(summary, main)["left"]; left > 0)
     parts.push_back(fmt::format("{} of the items of {} did not run", left, main));
-  return plain_line(fmt::format("nightly run {}: {} [{}]", summary.night, fmt::join(parts, "; "),
-                                tree_and_counts_text(summary)));
+  return plain_line(fmt::format("nightly run {}: {}", summary.night, fmt::join(parts, "; ")));
+}
+
+std::string night_headline(const NightSummary& summary) {
+  return fmt::format("{} [{}]", night_verdict_line(summary), plain_line(tree_and_counts_text(summary)));
 }
 
 std::vector<CulpritText> culprit_texts(const NightSummary& summary) {

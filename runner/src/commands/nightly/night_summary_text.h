@@ -6,6 +6,9 @@
 
 namespace o2lab {
 
+/// Returns the name of the night and what it has found. matrix.json stores this as its headline.
+std::string night_verdict_line(const NightSummary& summary);
+/// Adds the tree, the host and the counts to that line.
 std::string night_headline(const NightSummary& summary);
 std::string night_text(const NightSummary& summary);
 std::string night_markdown(const NightSummary& summary);
