@@ -113,6 +113,25 @@ class PacemakerStack : public PacemakerCase {
         writers, [this](const NodeSet& survivors) { wait_members(survivors); });
   }
 
+  /// Sends a signal, such as "CONT", to the agent's resident process on each running node.
+  void signal_residents(const std::string& signal) {
+    for (Node* node : lab_.survivors())
+      node->sh("for pid in $(grep -las 'o2member.r[e]sident' /proc/[0-9]*/cmdline | cut -d/ -f3); do kill -" +
+               signal + " $pid; done");
+  }
+  /// Fences a node while the agent cannot notice it. The cluster stays in maintenance mode, and the resident
+  /// processes stay stopped.
+  void fence_unnoticed(int number) {
+    enter_maintenance_mode();
+    Node& other = lab_.node(number == 1 ? 2 : 1);
+    other.sh("crm_resource --wait", Pacemaker::kNotifyTimeout);
+    signal_residents("STOP");
+    auto fence = lab_.expect_fence(lab_.node(number), Cause::host_power,
+                                   within(Pacemaker::fenced_latest(lab_.cluster().size())));
+    other.sh(fmt::format("stonith_admin --fence node{}", number), Pacemaker::kNotifyTimeout);
+    fence.wait();
+  }
+
  private:
   void wait_mounted() {
     wait_members(numbers_of(lab_.nodes()));

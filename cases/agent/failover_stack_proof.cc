@@ -163,18 +163,16 @@ LAB_CASE(
         "a node that was fenced while no monitor action ran, and that rejoins without mounting the volume, is recovered after the next monitor action")) {
   PacemakerStack stack(lab);
   const Writers writers(lab, 3, 1);
-  stack.pacemaker().set_property("maintenance-mode", "true");
-  lab.node(1).sh("crm_resource --wait", Pacemaker::kNotifyTimeout);
   // crm_standby keeps node 3 in standby across a reboot, whereas Pacemaker::standby() lasts only until the
   // node reboots.
+  stack.enter_maintenance_mode();
   lab.node(1).sh("crm_standby --node node3 --update on", Pacemaker::kNotifyTimeout);
   const size_t before = lab.events().position();
-  auto fence = lab.expect_fence(lab.node(3), Cause::host_power, within(Pacemaker::fenced_latest(3)));
-  lab.node(1).sh("stonith_admin --fence node3", Pacemaker::kNotifyTimeout);
-  fence.wait();
+  stack.fence_unnoticed(3);
   stack.bring_back(3);
   ASSERT_EQ(membership_links_on(lab, lab.node(1)), format_membership_links({1, 2, 3}))
       << "nobody was to notice so far";
+  // The resident processes stay stopped, so only the monitor can remove the link.
   lab.step("end the maintenance");
   stack.pacemaker().set_property("maintenance-mode", "false");
   wait_replayed(lab, 3, before, 2 * kMonitorInterval + Pacemaker::kNotifyTimeout);

@@ -3,6 +3,7 @@
 // until the action ends, so the agent's resident process has to request one.
 #include <gtest/gtest.h>
 
+#include "base/strings.h"
 #include "caseapi/triggers.h"
 #include "pacemaker_case.h"
 
@@ -90,6 +91,31 @@ esac)") + "chmod +x /usr/lib/ocf/resource.d/o2lab/reader");
   EXPECT_EQ(acting.sh("cat /run/reader"), "synced\n");
   EXPECT_EQ(lab.events().since(before, is_fence_request).size(), 1U);
   stack.enter_maintenance_mode();
+}
+
+LAB_CASE(
+    FailoverStack, FencedAndBackWithoutPacemakerIsRecovered, OnTopology("stack-three-node"),
+    Until(Ready::managed), UserMode(), Part("10"), Nightly(),
+    Guards("a fenced node is recovered although its corosync is back before any survivor has seen it down")) {
+  PacemakerStack stack(lab);
+  const Writers writers(lab, 3, 1);
+  const size_t before = lab.events().position();
+  stack.fence_unnoticed(3);
+  lab.restart(lab.node(3));
+  Corosync corosync(lab.cluster(), lab.hub());
+  corosync.mark_as_started(lab.nodes({1, 2}));
+  corosync.start({&lab.node(3)});
+  lab.wait_until("Pacemaker to see node 3 in corosync", Pacemaker::kNotifyTimeout, [&] {
+    const std::string line =
+        lab.node(1).sh("crm_mon --one-shot --output-as=xml | grep '<node name=.node3.*online='");
+    return PredicateResult{contains(line, R"( online="true")"), line};
+  });
+  ASSERT_EQ(membership_links_on(lab, lab.node(1)), format_membership_links({1, 2, 3}));
+  stack.signal_residents("CONT");
+  wait_replayed(lab, 3, before, Pacemaker::kNotifyTimeout);
+  wait_for_membership_links(lab, {1, 2}, Pacemaker::kNotifyTimeout);
+  lab.check_appended(lab.node(1), *writers.dying);
+  EXPECT_EQ(lab.events().since(before, is_fence_request).size(), 1U);
 }
 
 }  // namespace failover_stack_resident_cases

@@ -139,9 +139,14 @@ std::string Check::check_kernel_updates() {
 std::string Check::check_heartbeat() {
   const std::string mode = trimmed(host_.read(kHeartbeatModePath).value_or("user"));
   const Names clusters = list_clusters(host_, kConfigfsClusterDir);
-  if (mode == "user" || clusters.empty()) return {};
-  fail_with_remedy("the heartbeat mode is " + mode + ", and cluster " + joined(clusters, ", ") + " uses it",
-                   "systemctl disable --now ocfs2 o2cb");
+  if (mode != "user" && !clusters.empty())
+    fail_with_remedy("the heartbeat mode is " + mode + ", and cluster " + joined(clusters, ", ") + " uses it",
+                     "systemctl disable --now ocfs2 o2cb");
+  if (host_.run({"systemctl", "is-enabled", "ocfs2"}).status != 0) return {};
+  warnings_.emplace_back(
+      "heartbeat: the service ocfs2 is enabled, which kills the programs that use the volume at a shutdown\n"
+      "    systemctl disable ocfs2    # and stop those programs yourself before the next shutdown");
+  return "with a warning";
 }
 
 std::string Check::check_corosync() {

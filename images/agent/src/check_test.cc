@@ -71,6 +71,12 @@ TEST_F(CheckTest, WarnsOfARetiredNodeThatTheKernelStillHas) {
   EXPECT_TRUE(ready);
 }
 
+TEST_F(CheckTest, WarnsOfTheServiceThatUnmountsByForce) {
+  host.command_results["systemctl is-enabled ocfs2"] = {0, "enabled\n"};
+  EXPECT_THAT(check(), HasSubstr("node1: WARNING heartbeat: the service ocfs2 is enabled"));
+  EXPECT_TRUE(ready);
+}
+
 TEST_F(CheckTest, IsNotReadyWhileAMemberDoesNotWrite) {
   host.add_links({"node1", "node2"});
   host.slots = "0 1\n1 3\n";

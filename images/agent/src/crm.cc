@@ -14,9 +14,12 @@ std::string node_offline_reason(const Xml& status, const std::string& node) {
   if (status.get("summary/current_dc/@present") != "true")
     return "Pacemaker has not elected a designated controller (DC)";
   if (status.get("summary/current_dc/@with_quorum") != "true") return "there is no quorum";
+  // While a node joins, Pacemaker reports it as online and in standby.
   for (const Xml& member : status.all("nodes/node"))
     if (member.get("@name") == node)
-      return member.get("@online") == "true" ? "" : "Pacemaker does not report " + node + " as online";
+      return member.get("@online") == "true" && member.get("@pending") != "true"
+                 ? ""
+                 : "Pacemaker does not report " + node + " as online";
   return "Pacemaker does not know " + node;
 }
 

@@ -178,8 +178,8 @@ bool HealthChecker::has_peer_without_stall(const Mount& mount, const ConfigfsClu
     return next->second;
   };
   // Under the watch, a member need not have the volume mounted, and then it does not check the disk. It may
-  // still have a block from before a crash. If all peers are idle, they count, because they may want to
-  // mount.
+  // still have a block from before a crash, which counts for one stall timeout. If all peers are idle, they
+  // count, because they may want to mount.
   Names users = peers;
   std::erase_if(users, [&, own = last_beat_of(tree.local_node())](const std::string& peer) {
     const auto beat = last_beat_of(peer);

@@ -50,6 +50,13 @@ ResourceState last_resource_state(const Xml& node, const std::string& resource) 
                                                              : ResourceState::running;
 }
 
+Names parse_stopped_nodes(const Xml& status, const std::string& resource) {
+  Names stopped;
+  for (const Xml& node : status.all("node_state"))
+    if (last_resource_state(node, resource) == ResourceState::stopped) stopped.insert(node.get("@uname"));
+  return stopped;
+}
+
 // Converts a Pacemaker timestamp such as "2026-12-18 15:31:04Z" to seconds since 1970, or to 0 if it is
 // invalid. Newer versions of Pacemaker add fractional seconds and, outside UTC, an offset such as "+01:00".
 std::time_t parse_time(const std::string& text) {
@@ -88,12 +95,8 @@ Names Pacemaker::parse_inactive_nodes(const Xml& status, const Names& fenced, co
 }
 
 Names Pacemaker::nodes_where_stopped(const Names& nodes, const std::string& resource) {
-  Names stopped;
-  if (nodes.empty()) return stopped;
-  for (const Xml& node : run_xml_query(kCibStatusCommand).all("node_state"))
-    if (nodes.contains(node.get("@uname")) && last_resource_state(node, resource) == ResourceState::stopped)
-      stopped.insert(node.get("@uname"));
-  return stopped;
+  if (nodes.empty()) return {};
+  return set_minus(nodes, set_minus(nodes, parse_stopped_nodes(run_xml_query(kCibStatusCommand), resource)));
 }
 
 Names Pacemaker::nodes_where_start_failed(const Names& nodes, const std::string& resource) {
@@ -128,7 +131,7 @@ Names Pacemaker::nodes_fenced_since(const Xml& crm_mon_xml, const Timestamps& li
 }
 
 // A node counts as rebooted only if it runs no o2member resource at all, because another resource could have
-// mounted the same volume.
+// mounted the same volume. A node that has started only corosync has no result of a probe to show that.
 Names Pacemaker::nodes_rebooted_since(const Timestamps& linked_at) {
   if (linked_at.empty()) return {};
   const Xml crm_mon_xml = run_xml_query(kCrmMonNodesCommand);
@@ -137,7 +140,11 @@ Names Pacemaker::nodes_rebooted_since(const Timestamps& linked_at) {
   for (const auto& [node, state] : parse_node_states(crm_mon_xml))
     if (state == NodeState::online && linked_at.contains(node) && fenced.contains(node))
       rebooted.insert(node);
-  return nodes_where_stopped(rebooted, "");
+  if (rebooted.empty()) return {};
+  const Xml status = run_xml_query(kCibStatusCommand);
+  Names idle = parse_inactive_nodes(status, rebooted, "");
+  idle.merge(parse_stopped_nodes(status, ""));
+  return set_minus(rebooted, set_minus(rebooted, idle));
 }
 
 // Pacemaker does not pass `requires` to agents. crm_resource resolves it from the resource, its template, its

@@ -109,6 +109,13 @@ TEST_F(PlainMountTest, WaitsAtBootUntilPacemakerHasQuorum) {
             "the mount is waiting, because there is no quorum");
 }
 
+TEST_F(PlainMountTest, WaitsWhileThisNodeJoins) {
+  const std::string joined = crm.nodes;
+  crm.nodes = R"(<node name="node1" online="true" standby="true" pending="true"/>)";
+  after(seconds(5), [&] { crm.nodes = joined; });
+  EXPECT_EQ(plain_mount(), "mounted");
+}
+
 TEST_F(PlainMountTest, SucceedsIfPacemakerHasMountedMeanwhile) {
   crm.quorum = "false";
   after(seconds(5), [&] {

@@ -72,13 +72,23 @@ void Resident::take_view(const CorosyncView& view) {
   last_event_at_ = host_.now();
 }
 
+Names Resident::unconnected_members(const std::vector<StartedVolume>& volumes) const {
+  Names unconnected;
+  for (const StartedVolume& volume : volumes) unconnected.merge(unconnected_peers(host_, volume.region));
+  return unconnected;
+}
+
+// The view does not change if a node reboots before corosync has given it up, but its connection breaks.
 void Resident::update_lost_members(const std::vector<StartedVolume>& volumes) {
+  const Names unconnected = unconnected_members(volumes);
   Names linked;
   for (const StartedVolume& volume : volumes)
     for (const std::string& node : volume.region.peers()) {
       linked.insert(node);
       const auto found = volume.region.tree().nodes().find(node);
-      if (found == volume.region.tree().nodes().end() || view_.members.contains(found->second)) continue;
+      if (found == volume.region.tree().nodes().end() ||
+          (view_.members.contains(found->second) && !unconnected.contains(node)))
+        continue;
       const LostMember lost{
           .number = found->second, .lost_at = host_.now(), .has_kept_quorum = view_.quorate};
       if (lost_.try_emplace(node, lost).second) last_event_at_ = host_.now();
@@ -101,8 +111,9 @@ void Resident::handle_lost_members(std::vector<StartedVolume>& volumes) {
   if (!settled.empty() && is_removal_due && remove_confirmed_links(volumes, settled)) {
     last_settled_ = settled;
     last_removal_at_ = host_.now();
-    std::erase_if(lost_, [&](const auto& entry) {
-      return settled.contains(entry.first) && view_.members.contains(entry.second.number);
+    std::erase_if(lost_, [&, unconnected = unconnected_members(volumes)](const auto& entry) {
+      return settled.contains(entry.first) && view_.members.contains(entry.second.number) &&
+             !unconnected.contains(entry.first);
     });
   }
   // The state is outdated after one request, so the next node waits for a new query. The node that has waited

@@ -27,8 +27,8 @@ class Resident {
     Region region;
     std::string resource;
   };
-  /// A member that corosync has lost. It stays lost after its return until Pacemaker reports it as online,
-  /// because it may have rebooted.
+  /// A member that corosync or o2net has lost. It stays lost until it is connected and Pacemaker reports it
+  /// as online, because it may have rebooted.
   struct LostMember {
     long number = 0;
     Clock::time_point lost_at;
@@ -39,6 +39,7 @@ class Resident {
   };
 
   std::vector<StartedVolume> started_volumes() const;
+  Names unconnected_members(const std::vector<StartedVolume>& volumes) const;
   void take_view(const CorosyncView& view);
   void update_lost_members(const std::vector<StartedVolume>& volumes);
   void handle_lost_members(std::vector<StartedVolume>& volumes);

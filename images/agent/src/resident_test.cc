@@ -83,8 +83,42 @@ TEST_F(ResidentTest, HasALostMemberFencedAndThenRemovesItsLink) {
 
 TEST_F(ResidentTest, RunsNoProgramWhileNoMemberIsLost) {
   view.members.insert(4);
+  host.set_connections({{3, 0}, {4, 0}});
   run_for(seconds(60));
   EXPECT_EQ(host.calls_text(), "");
+}
+
+TEST_F(ResidentTest, HasAMemberFencedThatRebootedBeforeCorosyncLostIt) {
+  view.members.insert(4);
+  node3 = R"(online="true" unclean="true")";
+  run_for(seconds(60));
+  EXPECT_EQ(requests.size(), 1U);
+  EXPECT_FALSE(is_linked());
+}
+
+TEST_F(ResidentTest, LeavesACleanMemberWithoutAConnectionAlone) {
+  view.members.insert(4);
+  node3 = R"(online="true" unclean="false")";
+  run_for(seconds(600));
+  EXPECT_THAT(requests, IsEmpty());
+  EXPECT_TRUE(is_linked());
+}
+
+TEST_F(ResidentTest, KeepsAMemberWithoutPacemakerWhoseFenceIsOlderThanItsLink) {
+  view.members.insert(4);
+  record_fence(800);
+  node3 = R"(online="true" unclean="false" pending="true")";
+  run_for(seconds(60));
+  EXPECT_TRUE(is_linked());
+}
+
+TEST_F(ResidentTest, RemovesAFencedMemberThatHasStartedOnlyCorosync) {
+  view.members.insert(4);
+  record_fence(host.wall_time());
+  node3 = R"(online="true" unclean="false" pending="true")";
+  run_for(seconds(60));
+  EXPECT_THAT(requests, IsEmpty());
+  EXPECT_FALSE(is_linked());
 }
 
 TEST_F(ResidentTest, RequestsPacemakersOwnAction) {
