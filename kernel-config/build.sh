@@ -10,7 +10,8 @@ PATH=$PATH:/usr/sbin:/sbin
 
 unset CDPATH
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
-for library in common debian source series fixes config file_systems compile probe result stock minimal prefixes modules; do
+build_arguments=("$@")
+for library in common debian source series fixes broken_fixes config file_systems compile probe result stock minimal prefixes modules; do
   # shellcheck source=/dev/null
   . "$here/lib/$library.sh"
 done
@@ -24,13 +25,16 @@ usage: [VARIABLE=VALUE...] build.sh [--flavours | --parts | --patches | --entrie
               default: patched, or lab for a tree or tarball. debian or debian-VERSION is Debian's binary kernel, regardless of
               KERNEL_SRC and SERIES
   KERNEL_SRC  6.1, 6.12 (default) or 7.3 for Debian's kernel of that version, which is downloaded to the cache; or a kernel tree or
-              tarball, which is copied and never modified. 6.12@latest is Debian's newest update instead of the recorded one
+              tarball, which is copied and never modified. 6.12@latest is Debian's newest update instead of the recorded one, and
+              debian-VERSION is the source of that binary kernel
   KERNEL_CONFIG a .config file, for the flavour custom, which is then the default. The options that the lab needs are added, and all
               changes are listed
   SERIES      another series file, a directory that contains one, or patches in a format of mail.sh (mbox, output directory of
               git format-patch); none for the unpatched source
   FIXES       core or full for the fixes of that DKMS package, none to omit the patches of fixes/; by default, all that apply
-              cleanly are applied before the series
+              cleanly are applied before the series. usable, which `o2lab --with fixes` sets, applies them even with SERIES=none,
+              tries their variants for other versions, and leaves out each fix that does not compile
+  LEAVE_OUT   for FIXES=usable: numbers of further fixes to leave out, so that two kernels have the same fixes
   KERNEL_LINK the name of the link instead of FLAVOUR, to keep two builds of one flavour side by side
   SERIES_END  for --modules: apply the series only up to the end of this part (a name from --parts; fixes for only the fixes; none
               for the unpatched source; core or full for the whole series with those FIXES)
@@ -124,7 +128,8 @@ build_cache_key() {
     printf '%s\n' "$flavour" "$source_id" "$compiler" "$module_flags"
     if ((${#patches[@]})); then (cd / && sha256sum "${patches[@]}" | cut -c1-64); fi
     # Without patches, build.json lists the fixes that the source contains.
-    if ((${#patches[@]} == 0)) && [[ -d $here/fixes ]]; then find "$here/fixes/" -type f -print0 | LC_ALL=C sort -z | xargs -0 cat; fi
+    if ((${#patches[@]} == 0)) && [[ -d $here/fixes ]]; then print_all_fix_files; fi
+    printf '%s' "${left_out_fixes[@]}"
     list_fully_applied_parts
     cat "${fragments[@]}" "$here/build.sh" "$here"/lib/*.sh
     if [[ -d $here/probe ]]; then list_probe_sources | while IFS= read -r file; do cat "$file"; done; fi

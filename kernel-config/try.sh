@@ -17,6 +17,7 @@ usage() {
   cat <<'TEXT'
 usage: [WHOLE=yes] try.sh apply BASE DIR SERIES_DIR
        [WHOLE=yes] [FLAVOUR=NAME] try.sh build BASE DIR COUNT|modules
+       [WHOLE=yes] [LEAVE_OUT=NUMBERS] try.sh build_with_fixes BASE DIR COUNT
 
 BASE is FLAVOUR or FLAVOUR@NAME as for variant.sh, or an unpatched source: debian, debian-VERSION, a version of Debian's kernel, a tree
 or a tarball.
@@ -24,6 +25,8 @@ apply  writes DIR/applied.json. If the series applies, it also writes exact/ (ea
        files) and changes.diff (all changes, without context)
 build  builds the base with the first COUNT patches, and prints the name of its link in build/kernel. With `modules`, it applies
        none of them, but compiles each module that they change; the flavour stock would otherwise take Debian's binary
+build_with_fixes is build for an unpatched BASE, with the lab's fixes that fit the COUNT patches; see build.sh for LEAVE_OUT
+BASE_FLAVOUR if set, BASE[@NAME] only names the link of a kernel that has this flavour, KERNEL_SRC, SERIES and FIXES
 WHOLE  lets the patches change any file: vmlinux is rebuilt too, and the flavour lab replaces stock
 FLAVOUR replaces the flavour of BASE, and keeps its source and patches
 TEXT
@@ -38,12 +41,14 @@ select_base_kernel() {
   base_link=
   unset SERIES_END WITHOUT
   PATCHES=
-  if [[ $1 =~ ^(stock|lab|debug|kasan|gcov|custom|custom-[0-9a-f]+)(@([A-Za-z0-9._-]+))?$ ]]; then
+  if [[ ${BASE_FLAVOUR:-${1%%@*}}${1#"${1%%@*}"} =~ ^(stock|lab|debug|kasan|gcov|custom|custom-[0-9a-f]+)(@([A-Za-z0-9._-]+))?$ ]]; then
     KERNEL=${BASH_REMATCH[1]} base_link=$1
     local variant=${BASH_REMATCH[3]}
     if [[ -f $here/planted/${variant/-//}.patch ]]; then variant=${variant/-//}; fi
     if [[ $variant && -f $here/planted/$variant.patch ]]; then PATCHES=$here/planted/$variant.patch$'\n'; else export SERIES_END=$variant; fi
-    if [[ -f $request && -z ${KERNEL_SRC:-} ]]; then
+    if [[ -n ${BASE_FLAVOUR:-} ]]; then
+      :
+    elif [[ -f $request && -z ${KERNEL_SRC:-} ]]; then
       KERNEL_SRC=$(sed -n 's/^KERNEL_SRC=//p' "$request")
       SERIES=${SERIES:-$(sed -n 's/^SERIES=//p' "$request")}
       FIXES=${FIXES:-$(sed -n 's/^FIXES=//p' "$request")}
@@ -70,6 +75,8 @@ select_base_kernel() {
   else
     die 2 "--kernel $1: no such kernel: use a kernel name (debian, patched, debug@none, ...), a version (7.3), or the path of a tree or tarball"
   fi
+  # Only a flavour takes its patches from the variables.
+  if [[ -z $base_link && ${FIXES:-} == usable ]]; then FIXES=; fi
   if [[ ${WHOLE:-} == yes ]]; then
     base_link=
     if [[ $KERNEL == stock ]]; then KERNEL=lab; fi
@@ -244,11 +251,25 @@ build() { # COUNT|modules
   printf 'kernel: the requested kernel is ready: %s\n' "$link"
 }
 
+# The patches are the series of this build, because a series has priority over the fixes that conflict with it.
+build_with_fixes() { # COUNT
+  local exact=("$dir"/exact/*) patch link series=$dir/series-$1
+  exact=("${exact[@]:0:$1}")
+  for patch in "${exact[@]}"; do
+    if [[ -s $patch ]]; then printf '%s\n' "${patch#"$dir/"}"; fi
+  done >"$series"
+  if [[ ! -s $series ]]; then series=none; fi
+  if version_of_debian_kernel_name "$KERNEL" >/dev/null; then KERNEL_SRC=$KERNEL KERNEL=stock; fi
+  link=try-fixes-$({ printf '%s\n' "$KERNEL" "${KERNEL_SRC:-}" "${LEAVE_OUT:-}"; cat /dev/null "${exact[@]}"; } | short_sha256)
+  SERIES=$series SERIES_END='' FIXES=usable KERNEL_LINK=$link "$here/build.sh"
+  printf 'kernel: the requested kernel is ready: %s\n' "$link"
+}
+
 if [[ ${1:-} == -h || ${1:-} == --help ]]; then
   usage
   exit 0
 fi
-[[ $# == 4 && $1 =~ ^(apply|build)$ ]] || die 2 "usage: try.sh apply|build BASE DIR ... (see --help)"
+[[ $# == 4 && $1 =~ ^(apply|build|build_with_fixes)$ ]] || die 2 "usage: try.sh apply|build|build_with_fixes BASE DIR ... (see --help)"
 base=$(stored_kernel_name "$2")
 mkdir -p "$3"
 dir=$(realpath "$3")

@@ -98,7 +98,7 @@ compile_kernel_and_modules() {
   # A build with only some of the patches compiles only the modules, and reuses the vmlinux that was built with all patches.
   if [[ -n $vmlinux_from ]]; then targets=(modules); elif is_kasan; then targets+=(bzImage); fi
   stage_begin compile
-  run_with_progress "$log" "$expected" kernel_make "${targets[@]}" || die_after_build_failure "$log" 'compiling failed'
+  run_with_progress "$log" "$expected" kernel_make "${targets[@]}" || handle_compile_failure "$log"
   steps=$(count_make_steps)
   if [[ ! -f $work/compiled ]]; then printf '%d' "$steps" >"$work/steps.full"; fi
   : >"$work/compiled"

@@ -5,6 +5,9 @@
 # fixes_load sets fixes[] to all fixes for the source's version. prepend_fixes_to_series keeps those that apply together with the
 # series, prepends them to patches[], where they count towards the first part, and sets fixes_end to their number.
 
+# shellcheck source=/dev/null
+. "${BASH_SOURCE[0]%/*}/usable_fixes.sh"
+
 # read_fix_list: sets fix_names[] to the file names in fixes/series, and fix_options[NUMBER.OPTION] to their options. The comment
 # after a fix is the option `comment`.
 read_fix_list() {
@@ -32,8 +35,8 @@ fixes_load() {
   local list=$here/fixes/series name found since
   fixes=() fixes_end=0
   declare -gA fix_options=() fixes_omitted_with=()
-  [[ ${FIXES:-all} =~ ^(all|full|core|none)$ ]] || die 2 "FIXES=$FIXES: invalid value: use all, full, core or none"
-  if [[ $series_file == none || ${FIXES:-} == none || ! -f $list ]]; then return; fi
+  [[ ${FIXES:-all} =~ ^(all|usable|full|core|none)$ ]] || die 2 "FIXES=$FIXES: invalid value: use all, full, core or none"
+  if [[ ($series_file == none && ${FIXES:-} != usable) || ${FIXES:-} == none || ! -f $list ]]; then return; fi
   # If the user's series file itself lists a patch from fixes/, no further fixes are added.
   for name in "${patches[@]}"; do
     if [[ ${name%/*} -ef $here/fixes || ${name%/*/*} -ef $here/fixes ]]; then return; fi
@@ -56,7 +59,9 @@ fix_number() { # PATH
 prepend_fixes_to_series() {
   local i
   # The lab's own series was tested with all fixes on the recorded package version, so that combination needs no check.
-  if ((${#fixes[@]})) && [[ $source_version != "$recorded_version" || ! $series_file -ef $here/patches/series ]]; then drop_unusable_fixes; fi
+  if ((${#fixes[@]})) && [[ $source_version != "$recorded_version" || ! $series_file -ef $here/patches/series || ${FIXES:-} == usable ]]; then
+    drop_unusable_fixes
+  fi
   fixes_end=${#fixes[@]}
   patches=("${fixes[@]}" "${patches[@]}")
   for i in "${!part_ends[@]}"; do part_ends[i]=$((part_ends[i] + fixes_end)); done
@@ -65,81 +70,8 @@ prepend_fixes_to_series() {
 # report_applied_fixes: reports how many of the lab's fixes are applied before a user's series. Those fixes, and not the series, may
 # be the reason why a case passes.
 report_applied_fixes() {
-  if ((fixes_end == 0)) || [[ $series_file -ef $here/patches/series || $mode == files || ${SERIES_END:-} == none ]]; then return; fi
+  if ((fixes_end == 0)) || [[ $series_file -ef $here/patches/series || $mode == files || ${SERIES_END:-} == none || ${FIXES:-} == usable ]]; then return; fi
   notice "patches from kernel-config/fixes that are applied before your series: $fixes_end; set FIXES=none to leave them out"
-}
-
-# drop_unusable_fixes: removes the fixes that cannot be used in this build from fixes[], and prints the reasons.
-drop_unusable_fixes() {
-  local record fix kept=() reason
-  require_cache_dir
-  record=$cache/fixes/$({ printf '%s\n' "$source_id"; cat "${BASH_SOURCE[0]}" "$here/fixes/series" "${fixes[@]}" "${patches[@]}"; } | short_sha256)
-  if [[ ! -f $record ]]; then
-    prepare_source_for_patch_check
-    mkdir -p "${record%/*}"
-    reason=$(fixes_list_rejected)
-    printf '%s\n' "$reason" >"$record.$$"
-    mv "$record.$$" "$record"
-  fi
-  for fix in "${fixes[@]}"; do
-    if ! grep -q "^$(fix_number "$fix")"$'\t' "$record"; then kept+=("$fix"); fi
-  done
-  fixes=("${kept[@]}")
-  while IFS= read -r reason; do
-    notice "left out: fixes $reason"
-  done < <(awk -F'\t' 'NF { of[$2] = of[$2] " " $1 } END { for (reason in of) print substr(of[reason], 2) ": " reason }' "$record" | sort)
-}
-
-# fixes_list_rejected: prints "NUMBER<TAB>REASON" for each fix that must be left out. The series has priority: if one of its patches
-# fails, the fixes that touch the files of that patch are dropped. Run this function in a subshell.
-fixes_list_rejected() {
-  local stage reserved='' before patch rejected first_rejected
-  stage=$(mktemp -d "$cache/try.XXXXXX")
-  # shellcheck disable=SC2064  # expand now: the local variable is gone when the trap runs
-  trap "rm -rf '$stage'" EXIT
-  while :; do
-    copy_files_to_staging_dir "$stage" "${fixes[@]}" "${patches[@]}"
-    rejected=$(fixes_apply_usable "$stage" "$reserved")
-    : "${first_rejected=$rejected}"
-    before=$reserved
-    for patch in "${patches[@]}"; do
-      if apply_if_clean "$patch" "$stage"; then continue; fi
-      reserved=$({ touched_paths "$patch"; printf '%s' "$reserved"; } | sort -u)
-      if [[ $reserved != "$before" ]]; then continue 2; fi
-      # The series patch fails even without the fixes that touch its files. Keep those fixes, so that the build reports the series
-      # patch as the cause.
-      rejected=$first_rejected
-      break
-    done
-    printf '%s' "$rejected"
-    return
-  done
-}
-
-# fixes_apply_usable: applies the usable fixes to STAGE, and prints the others in the format of fixes_list_rejected.
-fixes_apply_usable() { # STAGE RESERVED_PATHS
-  local fix number reason word needs present missing=' '
-  for fix in "${fixes[@]}"; do
-    number=${fix##*/} number=${number%%-*}
-    reason='' word=${fix_options[$number.uses]:-} needs=${fix_options[$number.needs]:-}
-    if patch_applies "$fix" "$1" -R; then
-      printf '%s\talready in this source\n' "$(fix_number "$fix")"
-      continue
-    elif [[ -n $2 ]] && grep -qxF "$2" <<<"$(touched_paths "$fix")"; then
-      reason='the series does not apply on top'
-    elif [[ -n $needs && $missing =~ \ (${needs//,/|})\  ]]; then
-      reason='depends on another fix that is left out'
-    elif [[ -n $word ]] && grep -qw "$word" "$fix" && ! grep -rqw --include='*.[ch]' "$word" "$pristine/fs/ocfs2"; then
-      reason="this source has no $word"
-    elif ! apply_if_clean "$fix" "$1"; then
-      reason='does not apply to this source'
-    fi
-    if [[ -z $reason ]]; then continue; fi
-    # The source may have this fix together with a later one that has changed its lines.
-    : "${present=$(work=$1 list_present_fixes)}"
-    if grep -qx "$number" <<<"$present"; then reason='already in this source'; else missing+="$number "; fi
-    printf '%s\t%s\n' "$(fix_number "$fix")" "$reason"
-  done
 }
 
 # list_fixes_if_unpatched: for a kernel without any patch, prints the numbers of the fixes for its version.

@@ -37,6 +37,7 @@ build_modules_variant() {
     vmlinux_from=$full
   fi
   series_used=$end patches_on_top=${#extra[@]}
+  if [[ ${SERIES_END:-} == none ]]; then left_out_fixes=(); fi
   patches=("${chosen[@]}" "${extra[@]}")
   if [[ $mode == whole ]]; then
     hash=$(build_cache_key)

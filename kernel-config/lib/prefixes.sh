@@ -32,7 +32,7 @@ build_all_series_prefixes() {
   patches=("${all[@]}")
   vmlinux_from=
   # These links stand for kernels without the series, so they must never point to this patched build.
-  if [[ ! ${KERNEL_LINK:-} =~ ^(debian|(debian|tree|binary)-.*)$ ]]; then link_kernel_dir "$full" "${KERNEL_LINK:-$flavour}"; fi
+  if [[ ! ${KERNEL_LINK:-} =~ ^(debian|(debian|tree|binary)[-+].*)$ ]]; then link_kernel_dir "$full" "${KERNEL_LINK:-$flavour}"; fi
   write_prefixes_kernel_dir "$full" "${dirs[@]}"
   notice "$flavour: the modules for ${#dirs[@]} prefixes of the series are ready after $(format_ms_as_seconds $(($(now_ms) - started))) s: $out"
 }

@@ -92,7 +92,7 @@ print_build_json() { # DIR
     --arg without "${omitted_fixes[*]:-}" --arg not_built "${not_built:-}" --arg deferred "$deferred_dir" \
     --arg parts "$(list_fully_applied_parts)" --arg found_parts "$(parts_in_source "$src")" \
     --arg present_fixes "$(list_present_fixes)" --arg unapplied_fixes "$(list_fixes_if_unpatched)" \
-    --rawfile changed_files <(list_files_of_user_patches) \
+    --rawfile changed_files <(list_files_of_user_patches) --arg left_out "$(printf '%s\n' "${left_out_fixes[@]}")" \
     --rawfile patches <(list_patch_origins) --arg fragments "$(list_checksums "${fragments[@]}")" --arg modules "$(list_build_ids "$1")" \
     'def lines: split("\n") - [""];
     def rows: lines[] / "\t";
@@ -101,6 +101,7 @@ print_build_json() { # DIR
       without: ([$without | scan("\\S+")] - [$patches[] | select(.origin == "fixes").name | split("-")[0]]),
       not_built: [$not_built | scan("\\S+")], found_parts: ($found_parts | lines), changed_files: ($changed_files | lines),
       present_fixes: ($present_fixes | lines), missing_fixes: (($unapplied_fixes | lines) - ($present_fixes | lines)),
+      left_out_fixes: [$left_out | rows | {number: .[0], reason: .[1]}],
       fragments: [$fragments | rows | {name: .[1], sha256: .[0]}], $compiler, modules: [$modules | rows | {name: .[0], build_id: .[1]}]} +
     if $deferred == "" then {} else {deferred: [$deferred]} end'
 }

@@ -111,8 +111,8 @@ test_user_series_has_priority_over_conflicting_fixes() {
   cp "$repo/kernel-config/fixes/02-b.patch" "$repo/mine.patch"
   echo mine.patch >"$repo/series"
   run KERNEL_SRC="$tree" SERIES="$repo/series"
-  expect_patches lab mine
-  expect_output 'left out: fixes 01 02: the series does not apply on top'
+  expect_patches lab '01-a mine'
+  expect_output 'left out: fixes 02: the series does not apply on top'
   echo kernel-config/fixes/01-a.patch >"$repo/series"
   run KERNEL_SRC="$tree" SERIES="$repo/series"
   expect_patches lab 01-a
@@ -165,4 +165,65 @@ test_build_records_the_origin_of_each_patch() {
     '["fixes","membership","planted","other"] ["01"]'
   run KERNEL_SRC="$tree"
   expect_same 'left out of the whole series' "$(jq -c .without "$repo/build/kernel/lab/build.json")" '[]'
+}
+
+left_out_of() { jq -r '[.left_out_fixes[].number] | join(" ")' "$repo/build/kernel/$1/build.json"; } # LINK
+
+test_a_conflict_drops_only_that_fix_and_those_that_need_it() {
+  new_repo conflict_drops_one_fix
+  two_fixes
+  add_fix 03-c.patch 30 needs=02
+  add_fix 04-d.patch 38
+  diff_of 12 >"$repo/mine.patch"
+  echo mine.patch >"$repo/series"
+  run KERNEL_SRC="$tree" SERIES="$repo/series" FIXES=usable
+  expect_patches lab '01-a 04-d mine'
+  expect_same 'left out' "$(left_out_of lab)" '02 03'
+  # This series also needs the first fix.
+  sed 's/line 5 fixed$/& again/; s/line 5$/& fixed/' "$repo/kernel-config/fixes/01-a.patch" >"$repo/next.patch"
+  echo next.patch >>"$repo/series"
+  run KERNEL_SRC="$tree" SERIES="$repo/series"
+  expect_patches lab '01-a 04-d mine next'
+}
+
+test_usable_fixes_need_no_series_and_take_any_variant() {
+  new_repo usable_fixes
+  two_fixes
+  add_fix 03-c.patch 30 needs=02
+  mkdir "$repo/kernel-config/fixes/6.1"
+  sed 's/line 11$/other/' "$repo/kernel-config/fixes/02-b.patch" >"$repo/kernel-config/fixes/6.1/02-b.patch"
+  run KERNEL_SRC="$tree"
+  expect_patches lab '01-a 0001-twenty'
+  run KERNEL_SRC="$tree" SERIES=none FIXES=usable
+  expect_patches lab '01-a 02-b 03-c'
+  run KERNEL_SRC="$tree" SERIES=none FIXES=usable LEAVE_OUT='02 77'
+  expect_patches lab 01-a
+  expect_same 'left out' "$(left_out_of lab)" '02 03'
+  patch -s -p1 -d "$tree" -i "$repo/kernel-config/fixes/02-b.patch"
+  run KERNEL_SRC="$tree" SERIES=none FIXES=usable
+  expect_patches lab '01-a 03-c'
+  expect_same 'left out although the source has the fix' "$(left_out_of lab)" ''
+}
+
+test_a_compile_error_drops_only_that_fix_and_those_that_need_it() {
+  new_repo compile_error_drops_one_fix
+  two_fixes
+  add_fix 03-c.patch 26 needs=02
+  add_fix 04-d.patch 32
+  add_fix 05-e.patch 38
+  # The error of the first of these is in a line that no fix touches.
+  sed -i 's,^+// line 12 fixed,+static int ocfs2_super;,' "$repo/kernel-config/fixes/02-b.patch"
+  sed -i 's,^+// line 38 fixed,+no C,' "$repo/kernel-config/fixes/05-e.patch"
+  run KERNEL_SRC="$tree"
+  expect_code 4
+  run KERNEL_SRC="$tree" FIXES=usable
+  expect_patches lab '01-a 04-d 0001-twenty'
+  expect_same 'left out' "$(left_out_of lab)" '02 03 05'
+  expect_output 'left out: fixes 02: does not compile: fs/ocfs2/super.c:41:'
+  run KERNEL_SRC="$tree" FIXES=usable
+  expect_same 'searches of the next build' "$(count_of searching)" 0
+  echo 'no C either' >>"$tree/fs/ocfs2/super.c"
+  run KERNEL_SRC="$tree" FIXES=usable
+  expect_code 4
+  expect_same 'fixes that are blamed for an error of the source' "$(count_of 'starts again')" 0
 }

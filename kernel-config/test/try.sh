@@ -106,3 +106,17 @@ test_try_never_skips_a_single_applied_patch() {
   diff_of 15 | patch -s -p1 -d "$tree"
   expect_fit .outcome in_already "$(diff_of 15)" "$(diff_of 5)"
 }
+
+test_try_builds_both_kernels_with_the_fixes_that_fit_the_patch() {
+  new_repo try_with_fixes
+  two_fixes
+  expect_fit .outcome applies "$(diff_of 12)"
+  try_sh build_with_fixes 1
+  expect_patches "${out##*: }" '01-a 0001-0.diff'
+  LEAVE_OUT=02 try_sh build_with_fixes 0
+  expect_patches "${out##*: }" 01-a
+  BASE_FLAVOUR=debug KERNEL_SRC=$tree SERIES=none FIXES=usable HOME=$repo/home XDG_CACHE_HOME=$repo/cache \
+    "$repo/kernel-config/try.sh" build mine+fixes+lockdep "$repo/my try" 0 >/dev/null
+  expect_patches mine+fixes+lockdep '01-a 02-b'
+  expect_same flavour "$(jq -r .flavour "$repo/build/kernel/mine+fixes+lockdep/build.json")" debug
+}
