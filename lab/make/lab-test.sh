@@ -40,7 +40,7 @@ if [[ -n $stack ]]; then limit=10800; fi
 
 if is_full_ci_run; then options+=(--selection lab-test); fi
 # On the default kernel, a skipped case is an error in CI. Other kernels may lack features that some cases need.
-if is_full_ci_run && [[ $kernel == stock && -z ${KERNEL_SRC:-}${SERIES:-} ]]; then options+=(--no-skips); fi
+if is_full_ci_run && [[ $kernel == stock && -z ${KERNEL_SRC:-}${SERIES:-}${WITH:-} ]]; then options+=(--no-skips); fi
 
 # The build of the kernel has read such a series already, and has stored it for the run.
 if [[ ${SERIES:-} == - || ${SERIES:-} == /dev/* || -p ${SERIES:-} ]]; then

@@ -91,8 +91,8 @@ std::string kernel_name_for_users(std::string kernel) {
   // A comparison stores its kernels as "A against B".
   if (const size_t end = kernel.find(' '); end != std::string::npos)
     return kernel_name_for_users(kernel.substr(0, end)) + " " + kernel_name_for_users(kernel.substr(end + 1));
-  return kernel == "stock" || kernel.starts_with("stock@") ? kernel.replace(0, kernel.find('@'), "patched")
-                                                           : kernel;
+  const size_t end = kernel.find_first_of("@+");
+  return kernel.substr(0, end) == "stock" ? kernel.replace(0, end, "patched") : kernel;
 }
 
 std::string kernel_build_command(const std::string& kernel) {

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "kernel/kernel_ref.h"
+#include "kernel/kernel_additions.h"
 
 namespace o2lab {
 
@@ -19,7 +19,7 @@ BugKernel without_lab_patches(BugKernel bug_kernel) {
 
 bool can_run_on(const Bug& bug, const std::string& kernel) {
   // bug.toml cannot know the user's own kernel.
-  if (KernelRef(kernel).is_custom() || KernelRef(kernel).is_from_files()) return true;
+  if (const KernelRef own(kernel); own.is_custom() || own.is_from_files() || has_additions(own)) return true;
   return std::ranges::any_of(bug.reproducing_flavours, [&](const std::string& named) {
     return named == kernel || (is_debian_name(kernel) && (named == "stock" || is_debian_name(named)));
   });
@@ -27,7 +27,7 @@ bool can_run_on(const Bug& bug, const std::string& kernel) {
 
 Bug adapt_bug_to_kernel(Bug bug, const std::string& kernel) {
   if (!KernelRef(kernel).is_external()) return bug;
-  if (const KernelRef debian(kernel); debian.has_debian_version_suffix())
+  if (const KernelRef debian = without_additions(KernelRef(kernel)); debian.has_debian_version_suffix())
     bug.linux_version = debian.debian_version();
   const bool same_series = bug.good_kernel.last_series_part == bug.bad_kernel.last_series_part;
   bug.bad_kernel = without_lab_patches(bug.bad_kernel);

@@ -11,6 +11,7 @@
 #include "judge/bug_effects.h"
 #include "kernel/kernel_abilities.h"
 #include "kernel/kernel_ref.h"
+#include "kernel/usable_fixes.h"
 
 namespace o2lab {
 
@@ -113,7 +114,10 @@ KernelBugs bugs_of_kernel(const KernelBuild& kernel, const fs::path& repository,
 std::vector<Bug> possible_bugs_of(Lab& lab) {
   const KnownBugPolicy policy =
       lab.known_bug_policy() != nullptr ? *lab.known_bug_policy() : KnownBugPolicy();
-  if (policy.kernel_for_steps)
+  // The two kernels with the fixes have the same bugs, and are there to run the steps that the base omits.
+  if (policy.kernel_for_steps && std::ranges::none_of(lab.nodes(), [](const Node* node) {
+        return is_try_kernel_with_fixes(node->kernel().flavour);
+      }))
     return bugs_of_kernel(*policy.kernel_for_steps, repository_root(), policy).possible;
   std::set<const KernelBuild*> kernels;
   std::vector<Bug> out;

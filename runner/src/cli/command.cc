@@ -14,6 +14,7 @@
 #include "caseapi/case_library.h"
 #include "cli/remote_host.h"
 #include "cli/selection.h"
+#include "cli/with_option.h"
 #include "kernel/builds.h"
 #include "kernel/kernel_argument.h"
 #include "kernel/kernel_request.h"
@@ -170,6 +171,7 @@ void add_kernel_option(Args& args, std::string& kernel) {
           "Your kernel: a source tree, a built tree, .deb or .rpm files, or a directory with vmlinuz and modules. Debian's kernel: debian, or a version such as 7.3 or 6.1.0-18-amd64. With the lab's fixes and membership patches: patched, lab, debug, kasan or gcov; FLAVOUR@PART ends the series at that part, and FLAVOUR@none applies no patch. Variable: KERNEL")
       .shows_default(kernel_name_for_users(kernel))
       .checked_by(kernel_option_error);
+  add_with_option_to_kernel(args, kernel);
 }
 
 void add_jobs_option(Args& args, int& jobs, const std::string& help) {

@@ -18,6 +18,7 @@
 #include "cli/case_names.h"
 #include "cli/case_requirements.h"
 #include "cli/command.h"
+#include "cli/file_cases.h"
 #include "cli/gtest_flags.h"
 #include "cli/inputs.h"
 #include "cli/mainline_cases.h"
@@ -86,6 +87,17 @@ void apply_gfs2_table(CaseChoice& choice, const std::vector<std::string>& runnab
   });
 }
 
+bool has_only_standard_cases(const CaseChoice& choice) {
+  return choice.excludes_nightly_cases() || choice.selection == "files";
+}
+
+/// Tests the subject of the selections smoke, files and fixes. The others take any subject.
+bool fits_subject_of(const std::string& selection, const RegisteredCase& one) {
+  if (selection == "smoke") return is_smoke_case(one.full_name());
+  if (selection == "files") return is_file_case(one);
+  return selection != "fixes" || is_in_selection_fixes(one);
+}
+
 }  // namespace
 
 bool is_smoke_case(std::string_view name) {
@@ -152,10 +164,10 @@ bool is_case_selected(const CaseChoice& choice, const RegisteredCase& one) {
   const std::string name = one.full_name();
   const auto& patterns = choice.patterns;
   if (std::find(patterns.begin(), patterns.end(), name) != patterns.end()) return true;
-  if (choice.excludes_nightly_cases() && one.spec.selection == Selection::nightly) return false;
+  if (has_only_standard_cases(choice) && one.spec.selection == Selection::nightly) return false;
   if (choice.selection == "lab-test" && patterns.empty() && choice.omitted_from_lab_test.contains(name))
     return false;
-  if (choice.selection == "smoke" && !is_smoke_case(name)) return false;
+  if (!fits_subject_of(choice.selection, one)) return false;
   return patterns.empty() || std::any_of(patterns.begin(), patterns.end(), [&](const std::string& pattern) {
            return wildcard_matches(pattern, name);
          });
@@ -279,18 +291,21 @@ void select_cases_by_cluster_stack(CaseChoice& choice, const std::string& run_to
     }
   }
   const std::vector<std::string> given = choice.patterns;
-  choice.patterns = select_storage_variants(storages, stack_choice, given, !choice.excludes_nightly_cases());
-  if (given.empty() && !stack_choice.file_systems.empty() && choice.excludes_nightly_cases())
+  choice.patterns = select_storage_variants(storages, stack_choice, given, !has_only_standard_cases(choice));
+  if (given.empty() && !stack_choice.file_systems.empty() && has_only_standard_cases(choice))
     apply_gfs2_table(choice, select_storage_variants(storages, stack_choice, given, true));
-  if (choice.selection != "smoke" || choice.patterns == given) return;
+  if (choice.patterns == given || choice.patterns.empty()) return;
   // The patterns are now full names, which would run whatever the selection.
   std::erase_if(choice.patterns, [&](const std::string& name) {
-    return !is_smoke_case(name) && std::ranges::count(given, name) == 0 &&
+    const RegisteredCase* one = find_case(name);
+    return one != nullptr && !fits_subject_of(choice.selection, *one) &&
+           std::ranges::count(given, name) == 0 &&
            std::ranges::count(given, name.substr(0, name.find('/'))) == 0;
   });
   if (choice.patterns.empty())
     fail(ErrorKind::input,
-         "--selection smoke: none of its cases matches on this stack and storage: use --selection all");
+         "--selection {}: none of its cases matches on this stack and storage: use --selection all",
+         choice.selection);
 }
 
 void add_stack_options(Args& args, std::vector<std::string>& stacks, std::vector<std::string>& file_systems) {

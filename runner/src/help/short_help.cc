@@ -30,9 +30,9 @@ struct CommonOptions {
 
 constexpr std::array kCommonOptions{
     CommonOptions{"run",
-                  "--kernel --selection --jobs --topology --stack --fs --results --repeat --against --keep "
-                  "--resume --xfstests"},
-    CommonOptions{"smoke", "--kernel --jobs --stack --fs --results --keep"},
+                  "--kernel --with --selection --jobs --topology --stack --fs --results --repeat --against "
+                  "--keep --xfstests"},
+    CommonOptions{"smoke", "--kernel --with --jobs --stack --fs --results --keep"},
 };
 
 }  // namespace

@@ -7,9 +7,11 @@
 #include <cstdlib>
 #include <mutex>
 
+#include "base/error.h"
 #include "base/parse_json.h"
 #include "base/strings.h"
 #include "kernel/builds.h"
+#include "kernel/kernel_additions.h"
 #include "kernel/kernel_request.h"
 
 namespace o2lab {
@@ -55,6 +57,11 @@ BuildVariables request_of_existing_build(const fs::path& repository, const Kerne
   return out;
 }
 
+BuildVariables with_additions_of(const KernelRef& kernel, BuildVariables of_source) {
+  if (of_source.empty()) return {};
+  return request_with(std::move(of_source), SourceAndAdditions::split(kernel.name()).additions);
+}
+
 }  // namespace
 
 std::string build_variable(const char* name) {
@@ -86,6 +93,8 @@ void define_kernel(const KernelRef& kernel, BuildVariables request) {
 }
 
 BuildVariables requested_variables(const fs::path& repository, const KernelRef& kernel) {
+  if (has_additions(kernel))
+    return with_additions_of(kernel, requested_variables(repository, without_additions(kernel)));
   if (kernel.is_debian()) return {{"KERNEL", kernel.name()}};
   BuildVariables out = defined_request(kernel);
   if (out.empty() && kernel.is_well_formed()) out = read_build_request(repository, kernel.name());
@@ -93,6 +102,8 @@ BuildVariables requested_variables(const fs::path& repository, const KernelRef& 
 }
 
 BuildVariables effective_variables(const fs::path& repository, const KernelRef& kernel) {
+  if (has_additions(kernel))
+    return with_additions_of(kernel, effective_variables(repository, without_additions(kernel)));
   BuildVariables out = requested_variables(repository, kernel);
   // Any other name stands for one particular source and set of patches.
   if (!kernel.is_flavour() || kernel.name().starts_with("custom-")) return out;
@@ -101,8 +112,27 @@ BuildVariables effective_variables(const fs::path& repository, const KernelRef& 
 }
 
 void preserve_build_request(const fs::path& repository, const KernelRef& kernel) {
-  if (!kernel.is_debian() && !is_copied_build(kernel.dir(repository)))
-    write_build_request(repository, kernel.name(), requested_variables(repository, kernel));
+  const KernelRef source = without_additions(kernel);
+  if (!source.is_debian() && !is_copied_build(kernel.dir(repository)))
+    write_build_request(repository, source.name(), requested_variables(repository, source));
+}
+
+std::string recorded_linux_version_of(const fs::path& repository, const KernelRef& kernel) {
+  const std::string release = kernel.debian_version();
+  const std::string version =
+      release.substr(0, release.find_first_not_of("0123456789", release.find('.') + 1));
+  const std::string recorded = "\n" + read_file_or_empty(repository / "kernel-config/versions");
+  return contains(recorded, "\n" + version + " ") ? version : "";
+}
+
+fs::path source_of_built_tree(const BuildVariables& request) {
+  const fs::path path = split_at(request.at(kKernelFilesVariable), '\t').at(0);
+  if (!fs::exists(path / ".config") || !fs::exists(path / "Makefile"))
+    fail(
+        ErrorKind::input,
+        "{}: this command compiles the kernel, but a binary kernel has no source: give --kernel a source tree or a Debian version",
+        path.native());
+  return fs::is_symlink(path / "source") ? fs::canonical(path / "source") : path;
 }
 
 std::string recorded_default_kernel(const fs::path& repository) {

@@ -31,6 +31,11 @@ BuildVariables effective_variables(const fs::path& repository, const KernelRef& 
 /// Stores requested_variables(), so that a build with other variables does not change them.
 void preserve_build_request(const fs::path& repository, const KernelRef& kernel);
 
+/// Returns "6.1" for debian-6.1.0-18-amd64 if kernel-config/versions has that version; otherwise nothing.
+std::string recorded_linux_version_of(const fs::path& repository, const KernelRef& kernel);
+/// Returns the source of the request for a binary kernel. Throws ErrorKind::input unless it is a built tree.
+fs::path source_of_built_tree(const BuildVariables& request);
+
 /// Returns the kernel that the user's last build has made the default; empty if there is none.
 std::string recorded_default_kernel(const fs::path& repository);
 void record_default_kernel(const fs::path& repository, const KernelRef& kernel);

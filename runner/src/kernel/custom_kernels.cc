@@ -14,7 +14,7 @@
 #include "kernel/build_request.h"
 #include "kernel/build_script.h"
 #include "kernel/kernel_abilities.h"
-#include "kernel/kernel_ref.h"
+#include "kernel/kernel_additions.h"
 #include "kernel/kernel_request.h"
 #include "kernel/sleep_module.h"
 
@@ -112,7 +112,7 @@ std::string build_custom_kernel(const fs::path& repository, const std::string& k
   }
   const std::string base_flavour = variables["KERNEL"];
   // Two trees in one run must not share a link.
-  const std::string owner = base.is_from_files() ? base.name() : "";
+  const std::string owner = base.is_from_files() || has_additions(base) ? base.name() : "";
   const KernelRef custom(define_custom_flavour(repository, base_flavour == "stock" ? "lab" : base_flavour,
                                                owner, options, modules));
   const KernelRef out = base.is_debian() ? custom.with_variant("none") : ref.with_base(custom.name());

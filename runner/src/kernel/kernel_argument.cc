@@ -14,6 +14,7 @@
 #include "base/sha256.h"
 #include "base/strings.h"
 #include "kernel/build_request.h"
+#include "kernel/kernel_additions.h"
 
 namespace o2lab {
 
@@ -110,6 +111,9 @@ std::string arguments_with(const std::string& text, const KernelRef& kernel) {
 }  // namespace
 
 KernelRef resolve_kernel_argument(const std::string& text, const fs::path& directory) {
+  if (const auto [source, additions] = SourceAndAdditions::split(text);
+      !additions.empty() && !kernel_path_exists(kernel_path_of(text, directory)))
+    return kernel_with(repository_root(), resolve_kernel_argument(source, directory), additions);
   if (text.empty() || KernelRef(text).base().is_flavour()) return KernelRef(text);
   if (const std::optional<KernelRef> copy = find_copied_kernel(text)) return *copy;
   if (!is_kernel_path(text, directory)) return KernelRef(text);

@@ -11,6 +11,8 @@
 #include "kernel/build_request.h"
 #include "kernel/builds.h"
 #include "kernel/changed_files.h"
+#include "kernel/kernel_additions.h"
+#include "kernel/kernel_argument.h"
 #include "kernel/kernel_request.h"
 #include "kernel/source_commit.h"
 
@@ -45,16 +47,16 @@ std::string KernelBuilder::chosen_source() const {
 BuildVariables KernelBuilder::source_variables(const std::string& flavour) const {
   const KernelRef base = KernelRef(flavour).base();
   BuildVariables request = requested_variables(repository_, base);
-  if (request.contains(kKernelFilesVariable)) {
-    const fs::path path = split_at(request[kKernelFilesVariable], '\t').at(0);
-    if (!fs::exists(path / ".config") || !fs::exists(path / "Makefile"))
-      fail(
-          ErrorKind::input,
-          "{}: this command applies patches, but a binary kernel has no source: give --kernel a source tree or a Debian version",
-          path.native());
-    request["KERNEL_SRC"] = fs::is_symlink(path / "source") ? path / "source" : path;
-  }
+  if (request.contains(kKernelFilesVariable)) request["KERNEL_SRC"] = source_of_built_tree(request);
   preserve_build_request(repository_, base);
+  if (has_additions(base)) {
+    const bool keeps_source = base.is_external() || chosen_source().empty();
+    BuildVariables out{{"KERNEL", request["KERNEL"]},
+                       {"KERNEL_SRC", keeps_source ? request["KERNEL_SRC"] : chosen_source()},
+                       {"KERNEL_LINK", base.name()}};
+    if (request["FIXES"] == kUsableFixes) out["FIXES"] = kUsableFixes;
+    return out;
+  }
   if (base.is_from_files())
     return {{"KERNEL", "lab"}, {"KERNEL_SRC", request["KERNEL_SRC"]}, {"KERNEL_LINK", base.name()}};
   return {{"KERNEL", flavour},
@@ -69,10 +71,21 @@ std::string KernelBuilder::run_build_sh(const std::string& mode, BuildVariables 
 }
 
 std::string KernelBuilder::run_try_sh(const std::string& step, const PostingBase& base,
-                                      const std::string& argument, std::FILE* progress) const {
-  BuildVariables variables{{"WHOLE", base.whole_kernel ? "yes" : "no"}, {"FLAVOUR", base.flavour}};
+                                      const std::string& argument, std::FILE* progress,
+                                      BuildVariables variables) const {
+  variables.insert({{"WHOLE", base.whole_kernel ? "yes" : "no"}, {"FLAVOUR", base.flavour}});
   if (source_) variables["KERNEL_SRC"] = *source_;
-  return run_patch_script(repository_, {"kernel-config/try.sh", step, base.name, base.work_dir, argument},
+  std::string name = base.name;
+  if (const KernelRef typed(name);
+      (has_additions(typed) || has_additions(typed.base())) && !fs::exists(name)) {
+    const KernelRef kernel = resolve_kernel_argument(name);
+    name = kernel.name();
+    preserve_build_request(repository_, kernel.base());
+    variables.merge(effective_variables(repository_, kernel.base()));
+    variables["BASE_FLAVOUR"] = variables["KERNEL"];
+  }
+  variables.emplace("BASE_FLAVOUR", "");
+  return run_patch_script(repository_, {"kernel-config/try.sh", step, name, base.work_dir, argument},
                           variables, stop_, progress);
 }
 
@@ -161,12 +174,16 @@ void KernelBuilder::build_modules(const ModuleRecipe& recipe, const KernelRef& l
 
 void KernelBuilder::build_tree(const std::string& flavour, const fs::path& tree, const KernelRef& link,
                                std::FILE* progress) const {
+  const auto [source, additions] = SourceAndAdditions::split(flavour);
+  // Debian's configuration cannot be built from a tree.
+  const bool needs_lab = KernelRef(flavour).is_external() || (source == "stock" && !additions.empty());
   run_build_script(repository_, {kKernelBuildScript},
-                   {{"KERNEL", flavour},
-                    {"KERNEL_SRC", tree.native()},
-                    {"SERIES", "none"},
-                    {"KERNEL_LINK", link.name()},
-                    {kOnDemandVariable, "yes"}},
+                   request_with({{"KERNEL", needs_lab ? "lab" : source},
+                                 {"KERNEL_SRC", tree.native()},
+                                 {"SERIES", "none"},
+                                 {"KERNEL_LINK", link.name()},
+                                 {kOnDemandVariable, "yes"}},
+                                additions),
                    stop_, progress);
 }
 
@@ -182,6 +199,12 @@ static KernelRef kernel_built_by_try_sh(const std::string& output) {
 
 KernelRef KernelBuilder::build_posting(const PostingBase& base, size_t count, std::FILE* progress) const {
   return kernel_built_by_try_sh(run_try_sh("build", base, std::to_string(count), progress));
+}
+
+KernelRef KernelBuilder::build_posting_with_fixes(const PostingBase& base, size_t count,
+                                                  const FixNumbers& left_out, std::FILE* progress) const {
+  return kernel_built_by_try_sh(run_try_sh("build_with_fixes", base, std::to_string(count), progress,
+                                           {{kLeaveOutVariable, fix_numbers_text(left_out)}}));
 }
 
 KernelRef KernelBuilder::build_base_with_changed_modules(const PostingBase& base, std::FILE* progress) const {

@@ -9,6 +9,7 @@
 
 #include "kernel/build_script.h"
 #include "kernel/kernel_ref.h"
+#include "kernel/usable_fixes.h"
 
 namespace o2lab {
 
@@ -83,7 +84,7 @@ class KernelBuilder {
   void build_first_patches(const std::string& flavour, const std::vector<SeriesPatch>& patches, size_t count,
                            const fs::path& work_dir, const KernelRef& link, std::FILE* progress) const;
   void build_modules(const ModuleRecipe& recipe, const KernelRef& link, std::FILE* progress) const;
-  /// Builds a kernel tree without adding any patch.
+  /// Builds a kernel tree in the configuration of `flavour`, with no patches but those of its additions.
   void build_tree(const std::string& flavour, const fs::path& tree, const KernelRef& link,
                   std::FILE* progress) const;
 
@@ -92,6 +93,9 @@ class KernelBuilder {
   void apply_posting(const PostingBase& base, const fs::path& posting_dir, std::FILE* progress) const;
   /// Builds the base with the first `count` patches of apply_posting(), and returns that kernel.
   KernelRef build_posting(const PostingBase& base, size_t count, std::FILE* progress) const;
+  /// Like build_posting() for an unpatched base, with the lab's fixes that fit, except `left_out`.
+  KernelRef build_posting_with_fixes(const PostingBase& base, size_t count, const FixNumbers& left_out,
+                                     std::FILE* progress) const;
   /// Builds the base without the patches, but compiles each module that they change.
   KernelRef build_base_with_changed_modules(const PostingBase& base, std::FILE* progress) const;
 
@@ -104,7 +108,7 @@ class KernelBuilder {
   std::string run_build_sh(const std::string& mode, BuildVariables variables, const std::string& series,
                            std::FILE* progress) const;
   std::string run_try_sh(const std::string& step, const PostingBase& base, const std::string& argument,
-                         std::FILE* progress) const;
+                         std::FILE* progress, BuildVariables variables = {}) const;
 
   fs::path repository_;
   const StopFd& stop_;

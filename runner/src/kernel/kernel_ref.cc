@@ -9,6 +9,7 @@
 
 #include "base/pattern.h"
 #include "base/strings.h"
+#include "kernel/kernel_additions.h"
 
 namespace o2lab {
 
@@ -23,7 +24,12 @@ bool is_debian_kernel_version(const std::string& text) {
 }
 
 std::string stored_kernel_name(std::string name) {
-  if (name == "patched" || name.starts_with("patched@")) return name.replace(0, name.find('@'), "stock");
+  if (const size_t end = name.find_first_of("@+"); name.substr(0, end) == "patched")
+    return name.replace(0, end, "stock");
+  if (SourceAndAdditions parts = SourceAndAdditions::split(name); !parts.additions.empty()) {
+    parts.source = KernelRef(parts.source).name();
+    return parts.joined();
+  }
   // This runs for each case before main() starts, so the usual names must not need a regular expression.
   if (!contains(name, ".") || name.size() > 100) return name;
   static const Pattern spelling(R"((?:linux-image-|v|[0-9]+\.[0-9]+@)?(.*?)(-unsigned)?)");
@@ -87,6 +93,7 @@ bool KernelRef::has_debian_version_suffix() const {
 
 std::string KernelRef::debian_version() const {
   if (name_ == "debian") return kDefaultDebianVersion;
+  if (has_additions(*this)) return "";
   const std::string version = name_.substr(name_.find('-') + 1);
   return has_debian_version_suffix() && is_debian_kernel_version(version) ? version : "";
 }
@@ -94,7 +101,7 @@ std::string KernelRef::debian_version() const {
 bool KernelRef::is_flavour() const {
   constexpr std::array<std::string_view, 5> kFlavours{"stock", "lab", "debug", "kasan", "gcov"};
   return std::ranges::count(kFlavours, name_) > 0 ||
-         (name_.starts_with("custom") && is_custom() && !has_variant());
+         (name_.starts_with("custom") && is_custom() && !has_variant() && !has_additions(*this));
 }
 
 bool KernelRef::is_from_files() const {
@@ -102,11 +109,15 @@ bool KernelRef::is_from_files() const {
 }
 
 bool KernelRef::is_binary() const {
-  return is_debian() || name_.starts_with("binary-");
+  return is_debian() || (name_.starts_with("binary-") && !has_additions(base()));
+}
+
+bool KernelRef::is_external() const {
+  return !has_variant() && (without_additions(*this).is_debian() || is_from_files());
 }
 
 bool KernelRef::is_custom() const {
-  static const Pattern custom("custom(-[0-9a-f]+)?(@.*)?");
+  static const Pattern custom("custom(-[0-9a-f]+)?([@+].*)?");
   return custom.match_whole(name_).has_value();
 }
 
@@ -126,7 +137,9 @@ KernelRef KernelRef::with_base(const std::string& flavour) const {
 
 KernelRef KernelRef::resolved_for(const KernelRef& case_kernel) const {
   if (!is_relative()) return *this;
-  if (case_kernel.is_external() && variant() == "none") return case_kernel;
+  if (case_kernel.is_external() && variant() == "none" &&
+      !adds_patches(SourceAndAdditions::split(case_kernel.name()).additions))
+    return case_kernel;
   // A binary kernel has no variants of its own.
   return with_base(case_kernel.is_binary() ? "stock" : case_kernel.name());
 }

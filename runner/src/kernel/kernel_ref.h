@@ -20,6 +20,7 @@ inline constexpr const char* kDefaultDebianVersion = "6.12";
 ///     FLAVOUR@VARIANT   the same configuration with other patches (kernel-config/variant.sh)
 ///     @VARIANT          for one node of a case: a variant of the kernel of the other nodes
 ///     debian[-VERSION]  Debian's binary kernel: 6.1, a package version, or a release as in `uname -r`
+///     NAME+ADDITION     that kernel with lockdep, the fixes or another addition (kernel_additions.h)
 ///
 /// kernel_argument.h makes the names tree-… and binary-… for the user's own files.
 /// Commands derive further names for their own builds. Every name but @VARIANT is also the name of a link in
@@ -67,8 +68,8 @@ class KernelRef {
   bool is_from_files() const;
   /// True if the lab compiles nothing of this kernel.
   bool is_binary() const;
-  /// True for a kernel that is tested as the user has it, without the lab's patches.
-  bool is_external() const { return !has_variant() && (is_debian() || is_from_files()); }
+  /// True for a kernel that is tested as the user has it, with no patches but those of its additions.
+  bool is_external() const;
   /// Returns the process ID in a name that for_bisection() made; empty for any other kernel.
   std::optional<pid_t> bisection_pid() const;
 

@@ -8,7 +8,8 @@
 #include "base/shell_words.h"
 #include "base/strings.h"
 #include "kernel/build_request.h"
-#include "kernel/kernel_ref.h"
+#include "kernel/kernel_additions.h"
+#include "kernel/usable_fixes.h"
 
 namespace o2lab {
 
@@ -17,11 +18,7 @@ namespace {
 /// Returns the options with which the source of `kernel` gets patches.
 std::string options_for_patching(const fs::path& repository, const KernelRef& kernel) {
   if (kernel.base().is_flavour()) return "--kernel " + kernel_name_for_users(kernel.base().name());
-  const std::string release = kernel.debian_version();
-  const std::string version =
-      release.substr(0, release.find_first_not_of("0123456789", release.find('.') + 1));
-  if (kernel.is_debian() &&
-      contains("\n" + read_file_or_empty(repository / "kernel-config/versions"), "\n" + version + " "))
+  if (const std::string version = recorded_linux_version_of(repository, kernel); !version.empty())
     return "--kernel patched with KERNEL_SRC=" + version;
   return "--kernel lab with its source tree as KERNEL_SRC";
 }
@@ -96,7 +93,7 @@ std::vector<std::string> KernelRequest::unused_variable_warnings(const fs::path&
   if (kernels.empty()) return {};
   bool uses_source = false, uses_patches = use == SeriesUse::applied_to_any_kernel;
   for (const std::string& name : kernels) {
-    const KernelRef one(name), base = one.base();
+    const KernelRef one = without_additions(KernelRef(name)), base = without_additions(one.base());
     uses_source = uses_source || base.is_flavour() || is_built_from(repository, base, source);
     uses_patches = uses_patches || (one.has_variant() ? one.variant() != "none" : one.is_flavour());
   }
@@ -110,7 +107,7 @@ std::vector<std::string> KernelRequest::unused_variable_warnings(const fs::path&
     warn("KERNEL_SRC", source, "--kernel " + shell_line({has_source_path() ? source : "patched"}));
   if (has_patches() && !uses_patches && (!first.is_from_files() || use != SeriesUse::refused_for_files))
     warn("SERIES", series, options_for_patching(repository, first));
-  if (!fixes.empty() && fixes != "none" && (!uses_patches || series == "none"))
+  if (!fixes.empty() && fixes != "none" && (!uses_patches || (series == "none" && fixes != kUsableFixes)))
     warn("FIXES", fixes, uses_patches ? "it without SERIES=none" : options_for_patching(repository, first));
   return out;
 }

@@ -14,6 +14,7 @@
 #include "base/strings.h"
 #include "kernel/build_request.h"
 #include "kernel/builds.h"
+#include "kernel/kernel_additions.h"
 #include "kernel/kernel_builder.h"
 #include "kernel/kernel_request.h"
 
@@ -80,7 +81,7 @@ void build_kernel(const fs::path& repository, const std::string& kernel, const S
                   std::FILE* progress) {
   const KernelRef ref(kernel), base = ref.base();
   BuildVariables variables;
-  if (ref.has_variant() || ref.is_from_files() || ref.name().starts_with("custom-")) {
+  if (ref.has_variant() || ref.is_from_files() || has_additions(ref) || ref.name().starts_with("custom-")) {
     variables = variables_for_variant(ref, effective_variables(repository, base));
     variables[kOnDemandVariable] = "yes";
   }
@@ -88,7 +89,7 @@ void build_kernel(const fs::path& repository, const std::string& kernel, const S
   KernelBuilder(repository, stop).build(ref, variables, progress);
   if (!ref.is_from_files() || ref.has_variant()) return;
   preserve_build_request(repository, ref);
-  record_default_kernel(repository, ref);
+  record_default_kernel(repository, without_additions(ref));
 }
 
 void build_image(const fs::path& repository, const std::string& image, const StopFd& stop,

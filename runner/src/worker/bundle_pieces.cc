@@ -175,7 +175,7 @@ class BundleContents {
     std::error_code error;
     // The request tells which path in a script or topology stands for this kernel.
     if (const std::string request = "build/requests/" + build.flavour;
-        KernelRef(build.flavour).is_from_files())
+        KernelRef(build.flavour).is_from_files() && fs::exists(source_.repository / request, error))
       file(request, source_.repository / request);
     std::set<fs::path> modules;
     for (const fs::directory_entry& entry : fs::recursive_directory_iterator(dir / "modules", error))

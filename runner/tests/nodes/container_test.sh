@@ -17,7 +17,7 @@ clone=$place/o2lab
 container=$clone/lab/container/o2lab
 trap '[[ ! -x $container ]] || "$container" stop || true; rm -rf "$tmp" "$rt"' EXIT
 export XDG_CACHE_HOME=$place/cache XDG_STATE_HOME=$place/state
-unset MAKEFLAGS MAKELEVEL KERNEL KERNEL_SRC SERIES FIXES RELEASE O2LAB_CI
+unset MAKEFLAGS MAKELEVEL KERNEL KERNEL_SRC SERIES FIXES WITH RELEASE O2LAB_CI
 
 with_elapsed_time() {
   local line

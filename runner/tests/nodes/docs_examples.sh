@@ -56,7 +56,7 @@ run_examples() { # PAGE DIR
   trap 'exit 143' INT TERM
   cp -a "$repository"/{.ci,.clang-format,.clang-tidy,LICENSES,Makefile,README.md,cases,images,kernel-config,lab,runner} "$checkout"
   # A reader has none of the nightly run's settings. The private state keeps the failures that examples provoke out of the history.
-  unset O2LAB O2LAB_ROOT O2LAB_CI MAKEFLAGS MAKELEVEL MAKEOVERRIDES KERNEL KERNEL_SRC KERNEL_CONFIG SERIES FIXES RELEASE CASES ARGS STACK IMAGE
+  unset O2LAB O2LAB_ROOT O2LAB_CI MAKEFLAGS MAKELEVEL MAKEOVERRIDES KERNEL KERNEL_SRC KERNEL_CONFIG SERIES FIXES WITH RELEASE CASES ARGS STACK IMAGE
   export XDG_STATE_HOME=$out/state PATH=$checkout/build:$PATH
   env -C "$checkout" bash -c "$script" </dev/null || exit 1
 }

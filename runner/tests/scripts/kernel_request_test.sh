@@ -7,7 +7,7 @@ set -euo pipefail
 # shellcheck source=runner/tests/lib/lib.sh
 source "$(dirname "$0")/../lib/lib.sh"
 trap 'rm -rf "$tmp" "$rt"' EXIT
-unset KERNEL KERNEL_SRC KERNEL_CONFIG SERIES FIXES MAKEFLAGS JOBS LABS CASES O2LAB_KEEP_BUILDS GTEST_TOTAL_SHARDS GTEST_SHARD_INDEX
+unset KERNEL KERNEL_SRC KERNEL_CONFIG SERIES FIXES WITH MAKEFLAGS JOBS LABS CASES O2LAB_KEEP_BUILDS GTEST_TOTAL_SHARDS GTEST_SHARD_INDEX
 export O2LAB_ROOT=$tmp/root XDG_CACHE_HOME=$tmp/cache
 
 cd "$tmp"
@@ -106,6 +106,43 @@ FIXES=core SERIES=none           | run                                     | war
 KERNEL_SRC=./linux               | run --kernel debian                     | warning: .* use --kernel ./linux
 SERIES=fix.patch KERNEL=debian   | make kernel                             | o2lab build 'debian'
                                  | make lab-nightly JOBS=2 PATTERNS=Quorum | PATTERNS="Quorum".*--jobs '2'
+TABLE
+
+mkdir -p built/scripts/kconfig
+touch built/{.config,Makefile,vmlinux}
+echo 'fixes | cases | KERNEL | WITH=fixes | Fencing' >>table
+check_rows <<'TABLE'
+                                 | run --kernel ./linux --with lockdep     | <debug,linux,none,>
+KERNEL=./linux WITH=kasan,fixes  | run                                     | <kasan,linux,none,usable>
+KERNEL=./linux WITH=kasan        | run --with membership                   | <lab,linux,,usable>
+                                 | run --kernel ./linux+fixes --with=kasan | <kasan,linux,none,usable>
+                                 | run --kernel ./built --with fixes       | <lab,built,none,usable>
+                                 | run --kernel 7.3 --with fixes           | <stock,7.3,none,usable>
+                                 | build 6.1.0-47-amd64 --with lockdep     | <debug,debian-6.1.0-47-amd64,none,>
+                                 | run --with lockdep                      | <debug,,,>
+                                 | run --kernel patched@none --with fixes  | <stock@fixes,,,>
+                                 | run --kernel patched@05 --with kasan    | <kasan@05,,,>
+KERNEL_SRC=./linux SERIES=none   | run --kernel lab@none --with fixes      | <lab,linux,none,usable>
+SERIES=fix.patch FIXES=none      | run --with fixes                        | <stock,,fix.patch,usable>
+KERNEL=./linux WITH=fixes        | build                                   | <lab,linux,none,usable>
+KERNEL=./linux                   | fuzz --with fixes                       | <lab,linux,none,usable>
+KERNEL=./linux                   | up --with lockdep                       | <debug,linux,none,>
+KERNEL=./linux                   | series --with lockdep                   | <--parts,linux,,>
+                                 | try fix.patch --base own.deb --with fixes | own.deb with fixes: .* has no source
+                                 | run --with lockdep,kasan                | two configurations
+WITH=kcsan                       | run                                     | WITH=kcsan: no such addition
+                                 | run --kernel nonsense --with fixes      | no such flavour
+KERNEL_CONFIG=my.config          | run --with lockdep                      | enable it in KERNEL_CONFIG
+SERIES=fix.patch                 | run --with membership                   | cannot be added to SERIES
+KERNEL=./linux WITH=lockdep      | nightly --only main                     | <debug,linux,none,>
+KERNEL=./linux+fixes             | nightly --only kasan --with lockdep     | <kasan,linux,none,usable>
+KERNEL=./linux WITH=fixes        | nightly --only old                      | <stock,6.1,,>
+KERNEL_SRC=./linux SERIES=none   | nightly --only fixes                    | <lab,linux,none,usable>
+KERNEL=debian                    | nightly --only fixes                    | <stock,6.12,none,usable>
+KERNEL=./own.deb                 | nightly --only main                     | fixes: omitted, because
+KERNEL=./own.deb                 | nightly --only main --with fixes        | has no source
+                                 | make kernel WITH=lockdep                | o2lab build 'stock'
+KERNEL=debian+fixes              | make kernel                             | o2lab build 'debian\+fixes'
 TABLE
 
 mkdir -p nights/history/binary-old-123456-all

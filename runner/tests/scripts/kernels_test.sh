@@ -11,7 +11,7 @@ source "$repository/kernel-config/testdata/fake_binary.sh"
 # shellcheck source=kernel-config/testdata/fake_tree.sh
 source "$repository/kernel-config/testdata/fake_tree.sh"
 trap 'rm -rf "$tmp" "$rt"' EXIT
-unset KERNEL KERNEL_SRC KERNEL_CONFIG SERIES FIXES RELEASE MAKEFLAGS O2LAB_KEEP_BUILDS GTEST_TOTAL_SHARDS GTEST_SHARD_INDEX
+unset KERNEL KERNEL_SRC KERNEL_CONFIG SERIES FIXES WITH RELEASE MAKEFLAGS O2LAB_KEEP_BUILDS GTEST_TOTAL_SHARDS GTEST_SHARD_INDEX
 
 root=$tmp/root files="$tmp/Ann's kernels" release=6.1.0-9-fake limit=120 cache=$tmp/cache/o2lab
 export O2LAB_ROOT=$root XDG_CACHE_HOME=$tmp/cache O2LAB_SNAPSHOT_URL=file:///nonexistent PATH=$PATH:/usr/sbin:/sbin

@@ -35,8 +35,7 @@ std::string build_commit(const BisectOptions& options, const std::string& flavou
     fail(ErrorKind::input, "bisect --step: kernel {} is not built from this tree: use --kernel lab", flavour);
   try {
     KernelBuilder(options.run.repository, stop)
-        .build_tree(KernelRef(flavour).is_from_files() ? "lab" : flavour, fs::current_path(), KernelRef(link),
-                    stdout);
+        .build_tree(flavour, fs::current_path(), KernelRef(link), stdout);
     return link;
   } catch (const Error& error) {
     if (error.kind() != ErrorKind::kernel) throw;

@@ -7,6 +7,7 @@
 #include "base/strings.h"
 #include "cli/command.h"
 #include "cli/prepare_run.h"
+#include "cli/with_option.h"
 #include "kernel/kernel_argument.h"
 #include "kernel/kernel_ref.h"
 #include "kernel/kernel_request.h"
@@ -18,13 +19,16 @@ namespace {
 
 struct BuildOptions {
   std::vector<std::string> names;
+  KernelAdditions additions;
   RunOptions run = default_run_options();
 };
 
 /// kernel-config/build.sh takes another name for the link from the environment.
 KernelRef link_of_build(const KernelRef& kernel) {
   const std::string& link = kernel_request().link;
-  return link.empty() || kernel.has_variant() || kernel.is_from_files() ? kernel : KernelRef(link);
+  return link.empty() || kernel.has_variant() || kernel.is_from_files() || has_additions(kernel)
+             ? kernel
+             : KernelRef(link);
 }
 
 }  // namespace
@@ -35,7 +39,8 @@ static int run_build(const BuildOptions& options, const StopFd& stop) {
   if (wanted.empty()) wanted = {options.run.flavour, "default"};
   for (const std::string& text : wanted) {
     const bool image = fs::exists(repository / "images" / (text + ".packages"));
-    const std::string one = image ? text : resolve_kernel_argument(text).name();
+    const std::string one =
+        image ? text : resolve_kernel_argument(kernel_argument_with(text, options.additions)).name();
     // A name without a dot may be a flavour that the user has added to kernel-config/fragments.
     if (const std::string error = flavour_error(repository, one);
         !image && !error.empty() && (contains(one, ".") || KernelRef(one).is_binary()))
@@ -57,8 +62,14 @@ int build_command(Args& args) {
   args.add(
       "NAME", options.names,
       "Kernel, as for `o2lab run --kernel`, or image (default, stack, suite). Default: the kernel and image that `o2lab run` needs. The variables KERNEL, KERNEL_SRC, SERIES and RELEASE work as with make. To build all that a selection of cases needs, use `o2lab run --build-only`");
+  options.additions = add_with_option(args);
   if (!args.parse()) return 0;
-  if (options.names.empty()) options.run.flavour = kernel_of_variable(options.run.flavour);
+  if (options.names.empty()) {
+    const std::string kernel =
+        kernel_argument_with(kernel_of_variable(options.run.flavour), options.additions);
+    options.run.flavour = resolve_kernel_argument(kernel).name();
+    options.additions.clear();
+  }
   return run_supervised([&](const StopFd& stop) { return run_build(options, stop); });
 }
 

@@ -170,7 +170,8 @@ int doctor_command(Args& args) {
       .shows_type("PATTERN")
       .needs(compare);
   add_jobs_option(args, options.jobs, "Compare N cases in parallel");
-  options.names_kernel = option_value(args.arguments(), "--kernel").has_value();
+  options.names_kernel =
+      option_value(args.arguments(), "--kernel") || option_value(args.arguments(), "--with");
   add_kernel_option(args, options.run.flavour);
   add_results_option(args, options.run.results_dir);
   if (!args.parse()) return 0;

@@ -84,7 +84,7 @@ int list_command(Args& args) {
   options.selection = "all";
   args.add("--selection", options.selection,
            "List only the cases that `o2lab run` runs with this --selection")
-      .one_of({"smoke", "lab-test", "standard", "all", "nightly"})
+      .one_of({"smoke", "lab-test", "standard", "files", "fixes", "all", "nightly"})
       .shows_default();
   args.add_flag("--json", options.json, "Print JSON");
   args.set_help_footer(

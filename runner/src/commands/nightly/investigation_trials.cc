@@ -12,6 +12,7 @@
 #include "commands/nightly/night_cases.h"
 #include "commands/nightly/night_items.h"
 #include "commands/nightly/retry_history.h"
+#include "commands/nightly/row_additions.h"
 #include "kernel/kernel_ref.h"
 #include "kernel/source_commit.h"
 #include "stats/moved_finding.h"
@@ -62,18 +63,23 @@ ChildResult InvestigationTrials::build(const std::string& kernel, const fs::path
   if (rows_.contains(kernel)) return {};
   const TaskLock lock = night_.children.lock(NightResource::builds);
   const std::string name = earlier_kernel_name(one, kernel);
-  if (one.saved_kernels.contains(kernel) &&
+  const std::string& commit = kernel == kGoodEnd  ? one.search.good.commit
+                              : kernel == kBadEnd ? one.search.bad.commit
+                                                  : kernel;
+  const auto can_build = [&] {
+    return !commit.empty() && !commit.ends_with(kDirtySuffix) && !tree_.resolve(commit).empty();
+  };
+  // The kernel of an earlier night may have other fixes, or other texts of them.
+  const bool needs_tonights_fixes =
+      kernel == kGoodEnd && night_.base().empty() && is_further_row_with_fixes(one.row) && can_build();
+  if (!needs_tonights_fixes && one.saved_kernels.contains(kernel) &&
       restore_saved_kernels(night_, one.row, night_.options.dir / one.saved_kernels.at(kernel), root) &&
       (name.empty() || fs::exists(KernelRef(name).dir(root)))) {
     rows_[kernel] = one.row;
     if (!name.empty()) rows_[kernel].builds.at(0) = name;
     return {};
   }
-  const std::string& commit = kernel == kGoodEnd  ? one.search.good.commit
-                              : kernel == kBadEnd ? one.search.bad.commit
-                                                  : kernel;
-  if (commit.empty() || commit.ends_with(kDirtySuffix) || tree_.resolve(commit).empty())
-    return {2, "the kernel is no longer in the cache"};
+  if (!can_build()) return {2, "the kernel is no longer in the cache"};
   has_moved_tree_ = true;
   tree_.check_out(commit);
   Configuration row = row_for_tree(one.row, tree_.dir());

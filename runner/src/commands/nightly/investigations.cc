@@ -14,6 +14,7 @@
 #include "commands/nightly/night_cases.h"
 #include "commands/nightly/night_matrix.h"
 #include "commands/nightly/retry_history.h"
+#include "commands/nightly/row_additions.h"
 #include "kernel/source_commit.h"
 #include "report/json.h"
 #include "stats/moved_finding.h"
@@ -48,6 +49,18 @@ std::string command_for_source(const Night& night, Configuration row, const std:
   return out + invoked_program_name() + " " + shell_line(arguments);
 }
 
+std::string text_in_source_record(const Night& night, const Configuration& row, const char* key) {
+  const nlohmann::json source = try_parse_json(read_file_or_empty(night.dir_of(row) / "source.json"));
+  return source.is_object() ? source.value(key, "") : "";
+}
+
+bool have_added_fixes_changed(const Night& night, const Configuration& row) {
+  if (!is_further_row_with_fixes(row) || !night.base().empty()) return false;
+  const std::string before =
+      NightMatrix(night.options.dir).previous_source(night, row).value("patches_hash", "");
+  return !before.empty() && before != text_in_source_record(night, row, "patches_hash");
+}
+
 }  // namespace
 
 Investigation investigation_of(const Night& night, const Configuration& row,
@@ -55,7 +68,9 @@ Investigation investigation_of(const Night& night, const Configuration& row,
                                const FindingStanding& standing) {
   Investigation out;
   out.night = night.name();
-  out.row = row;
+  out.row = row_without_fixes(row, text_in_source_record(night, row, "left_out_fixes"));
+  // A new seed explains a finding of the fuzzer as well as a new fix does.
+  out.may_be_caused_by_fixes = have_added_fixes_changed(night, row) && !failed.key.name.starts_with("Fuzz.");
   out.item = failed.key.name;
   out.flavour = failed.key.flavour;
   out.seed = standing.seed;
@@ -66,7 +81,7 @@ Investigation investigation_of(const Night& night, const Configuration& row,
       {"--seed", std::to_string(out.seed)}, {"--jobs", ""}, {"--selection", ""}};
   if (standing.is_excused && !stands_for_retries(standing.finding)) options["--known-bugs"] = "strict";
   out.search.bad = comparison.kernels.at(failed.linked_result.run_id);
-  out.command = command_for_source(night, row, out.search.bad.commit, [&](const Configuration& pinned) {
+  out.command = command_for_source(night, out.row, out.search.bad.commit, [&](const Configuration& pinned) {
     return concatenated(
         {{"run"}, run_arguments_for(night, pinned, {out.item}, options, out.accel_and_clock)});
   });
@@ -187,7 +202,8 @@ void Investigations::investigate(Investigation& one) {
   while (night_.children.has_time() && one.ended_in.empty()) {
     night_.require_free_space();
     // One failure on the base does not show that the change is as good.
-    if (!night_.base().empty() && !one.item.empty() && one.search.count(kGoodEnd, kTrialBad) > 0)
+    if ((!night_.base().empty() || one.may_be_caused_by_fixes) && !one.item.empty() &&
+        one.search.count(kGoodEnd, kTrialBad) > 0)
       one.reruns.is_needed = true;
     if (one.reruns.is_needed && one.reruns.verdict == RerunVerdict::open) {
       continue_rerun_comparison(one, trials);

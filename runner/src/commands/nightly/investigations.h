@@ -27,6 +27,7 @@ struct Investigation {
   std::string ended_in;         ///< the night of the result; empty while the search continues
   std::string culprit, remark;
   bool is_on_good_kernel = false;
+  bool may_be_caused_by_fixes = false;  ///< the fixes that the row adds have changed in this night
   RerunComparison reruns;
 
   bool is_about(const std::string& configuration, const std::string& name,
@@ -40,7 +41,7 @@ struct Investigation {
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Investigation, night, row, item, flavour, seed,
                                                 accel_and_clock, finding, bug, older_findings, saved_kernels,
                                                 search, patch_bisection, command, ended_in, culprit, remark,
-                                                is_on_good_kernel, reruns, case_dir)
+                                                is_on_good_kernel, reruns, case_dir, may_be_caused_by_fixes)
 
 Investigation investigation_of(const Night& night, const Configuration& row,
                                const NightComparison& comparison, const NightlyCase& failed,

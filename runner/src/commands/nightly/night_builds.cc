@@ -9,14 +9,17 @@
 #include "base/installed.h"
 #include "base/parse_json.h"
 #include "base/paths.h"
+#include "base/sha256.h"
 #include "base/strings.h"
 #include "commands/nightly/kernel_tree.h"
 #include "commands/nightly/night_cases.h"
 #include "commands/nightly/night_items.h"
+#include "commands/nightly/row_additions.h"
 #include "kernel/build_error.h"
 #include "kernel/builds.h"
 #include "kernel/kernel_ref.h"
 #include "kernel/source_commit.h"
+#include "kernel/usable_fixes.h"
 #include "report/json.h"
 
 namespace o2lab {
@@ -63,8 +66,9 @@ void link_builds(const fs::path& from, const fs::path& to) {
     if (fs::exists(build)) replace_link(to / build.filename(), fs::canonical(build));
 }
 
-/// Returns the numbers of the fixes that the kernel under test has.
-std::vector<std::string> fixes_of_root(const fs::path& root) {
+/// Returns the numbers of the fixes whose loss is a finding. A tree may well conflict with an added fix.
+std::vector<std::string> fixes_of_root(const Configuration& row, const fs::path& root) {
+  if (is_further_row_with_fixes(row)) return {};
   const nlohmann::json info = parse_json(read_file(root / "build/main-kernel/build.json"));
   std::vector<std::string> fixes = info.value("present_fixes", std::vector<std::string>());
   for (const nlohmann::json& patch : info.value("patches", nlohmann::json::array()))
@@ -97,7 +101,11 @@ void record_build(const Night& night, const Configuration& row) {
   const nlohmann::json info = parse_json(read_file(build / "main-kernel/build.json"));
   const std::string commit = source_commit_of(build / "main-kernel");
   nlohmann::json source{
-      {"night", night.name()}, {"commit", commit}, {"fixes", fixes_of_root(night.root_of(row))}};
+      {"night", night.name()}, {"commit", commit}, {"fixes", fixes_of_root(row, night.root_of(row))}};
+  if (has_usable_fixes(row)) {
+    source["left_out_fixes"] = fix_numbers_text(left_out_fixes_of(build / "main-kernel"));
+    source["patches_hash"] = sha256_of(info.value("patches", nlohmann::json::array()).dump());
+  }
   if (info.at("source").value("kind", "") == "debian")
     source["package_version"] = info["source"].value("version", "");
   write_file(dir / "source.json", pretty_json(source));
@@ -114,15 +122,36 @@ void build_base(Night& night, const Configuration& row, const std::vector<std::s
   KernelTree tree(night, row);
   tree.check_out(night.base());
   const fs::path root = night.root_of(row, "base"), dir = night.dir_of(row);
+  fs::remove_all(dir / "base-kernels");
   const ChildResult result =
       build_in_root(night, row_for_tree(row, tree.dir()), root, cases, dir / "build-base.log");
   if (result.code == 0) {
     link_builds(root / "build/kernel", dir / "base-kernels");
-    write_lines(dir / "base-fixes", fixes_of_root(root));
+    write_lines(dir / "base-fixes", fixes_of_root(row, root));
   } else {
     write_lines(dir / "base-error", {result.error});
   }
   if (tree.is_fetched()) tree.check_out(lines_of_file(night.dir / "commit").at(0));
+}
+
+/// Returns the result of the row's own build, which may have to be repeated with fewer fixes.
+ChildResult build_base_with_same_fixes(Night& night, const Configuration& row,
+                                       const std::vector<std::string>& cases) {
+  const auto left_out_in = [](const fs::path& root) { return left_out_fixes_of(root / "build/main-kernel"); };
+  const fs::path root = night.root_of(row);
+  ChildResult result;
+  build_with_same_fixes(
+      left_out_in(root),
+      [&](const FixNumbers& fixes) {
+        build_base(night, row_without_fixes(row, fix_numbers_text(fixes)), cases);
+        return left_out_in(night.root_of(row, "base"));
+      },
+      [&](const FixNumbers& fixes) {
+        result = build_in_root(night, row_without_fixes(row, fix_numbers_text(fixes)), root, cases,
+                               night.dir_of(row) / "build.log");
+        return result.code == 0 ? left_out_in(root) : FixNumbers();
+      });
+  return result;
 }
 
 }  // namespace
@@ -210,9 +239,9 @@ ChildResult build_configuration(Night& night, const Configuration& row) {
   KernelTree tree(night, row);
   const std::string git_error = tree.access_error();
   if (!git_error.empty()) write_lines(dir / "git-error", {git_error});
+  if (result.code == 0 && !night.base().empty() && (!cases.empty() || item_kind_of(row).needs_base))
+    result = build_base_with_same_fixes(night, row, cases);
   if (result.code == 0) {
-    if (!night.base().empty() && (!cases.empty() || item_kind_of(row).needs_base))
-      build_base(night, row, cases);
     record_build(night, row);
     return result;
   }

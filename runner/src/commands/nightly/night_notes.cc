@@ -10,6 +10,7 @@
 #include "commands/nightly/nightly_report_html.h"
 #include "commands/nightly/nightly_report_text.h"
 #include "commands/nightly/retry_history.h"
+#include "commands/nightly/row_additions.h"
 #include "commands/nightly/tested_tree.h"
 #include "report/history.h"
 #include "report/text.h"
@@ -225,6 +226,12 @@ class ConfigurationNotes {
       if (standing.novelty == Novelty::flaky &&
           std::ranges::none_of(one.findings, &FindingStanding::needs_rerun))
         return add(Topic::flaky, fmt::format("{}: flaky: {}", name, text));
+      if (has_search && search->is_on_good_kernel && search->may_be_caused_by_fixes) {
+        add(Topic::remark,
+            fmt::format("{}: new with a change of the lab's fixes, also on the last good commit: {}", name,
+                        standing.finding.summary));
+        continue;
+      }
       const bool has_base = !night_.base().empty();
       const std::string continuing = fmt::format(
           "{}: {}: {}{}{}", name, has_base ? "also on the base" : "still failing", standing.finding.summary,
@@ -251,6 +258,8 @@ class ConfigurationNotes {
 
   /// The base runs only selected cases, so its rates cannot be compared in this way.
   void add_frequent_races(const NightComparison& comparison) {
+    // A race comes back at its usual rate when its fix is left out. The main configuration measures it.
+    if (is_further_row_with_fixes(row_)) return;
     constexpr const char* kKeyPrefix = "race ";
     if (!night_.base().empty() || comparison.tonight.empty()) return;
     std::set<std::string> keys;

@@ -9,6 +9,7 @@
 #include "base/strings.h"
 #include "cli/command.h"
 #include "cli/duration_option.h"
+#include "cli/with_option.h"
 #include "kernel/build_request.h"
 #include "kernel/kernel_request.h"
 
@@ -88,6 +89,7 @@ std::optional<NightOptions> parse_night_options(Args& args) {
       "Fetch this kernel tree and test it, instead of KERNEL_SRC or Debian's newest kernel");
   add("--base", "COMMIT", "KERNEL_BASE", out.base, "",
       "Judge the tree against its merge base with this commit instead of earlier nights, in the configurations that the changed paths concern");
+  add("--with", "LIST", kAdditionsVariable, out.additions, "", kWithOptionHelp);
   add("--table", "FILE", "CONFIGURATIONS", out.table, "",
       "Table of configurations, instead of lab/nightly/configurations");
   add("--only", "NAME,…", "ONLY", only, "", "Run only these configurations");
@@ -127,6 +129,12 @@ std::optional<NightOptions> parse_night_options(Args& args) {
   for (const std::string& word : split_words(take_variable("ARGS"))) out.run_arguments.push_back(word);
   out.legs = take_variable("LEGS");
   out.kernel = kernel_request().kernel;
+  if (const auto [source, additions] = SourceAndAdditions::split(out.kernel);
+      !additions.empty() && !fs::exists(out.kernel)) {
+    out.kernel = source;
+    for (const std::string& addition : additions) out.additions += "," + addition;
+  }
+  parse_additions(out.additions, "--with ");
   out.suites = take_variable("SUITES");
   for (const char* name : {"GTEST_TOTAL_SHARDS", "GTEST_SHARD_INDEX", "GTEST_FILTER", "KERNEL", "KERNEL_LINK",
                            "MAKEFLAGS", "MAKEOVERRIDES", "CASES", "LABS"})

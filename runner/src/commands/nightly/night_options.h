@@ -20,6 +20,7 @@ struct NightOptions {
   std::optional<int> sample;
   std::optional<int> keep;  ///< empty: all nights
   std::string jobs, git, base, table, legs, kernel, suites, notify, fail_on, export_dir;
+  std::string additions;  ///< the list of --with
   bool starts_plan = false, requires_all_rows = false, compares_in_build = false;
   fs::path dir, results;
 };

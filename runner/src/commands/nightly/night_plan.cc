@@ -57,6 +57,8 @@ void write_planned_items(const Night& night, const NightlyPlan& plan) {
 
 void create_plan(Night& night, const fs::path& file) {
   std::vector<std::string> arguments{"plan", "--out", file};
+  if (!night.options.additions.empty())
+    arguments.insert(arguments.end(), {"--with", night.options.additions});
   for (const std::string& leg : split_words(night.options.legs))
     arguments.insert(arguments.end(), {"--leg", leg});
   if (const ChildResult result = run_plan_tool(night, concatenated({arguments, night.options.patterns}));

@@ -15,6 +15,7 @@
 #include "base/user_text.h"
 #include "commands/nightly/night.h"
 #include "commands/nightly/night_kinds.h"
+#include "commands/nightly/row_additions.h"
 #include "commands/nightly/table_columns.h"
 #include "kernel/build_request.h"
 #include "kernel/kernel_argument.h"
@@ -111,14 +112,14 @@ std::string table_of_legs(const NightOptions& options) {
 }
 
 Configuration parse_row(const std::string& line, const std::string& place, Configuration row) try {
-  static const Pattern name("[A-Za-z0-9][A-Za-z0-9.@_-]*"), assignment("([A-Za-z_][A-Za-z0-9_]*)=(.*)");
+  static const Pattern name("[A-Za-z0-9][A-Za-z0-9.@_+-]*"), assignment("([A-Za-z_][A-Za-z0-9_]*)=(.*)");
   const std::vector<std::vector<std::string>> columns = split_table_columns(line, place);
   if (columns.size() != 5 && columns.size() != 6)
     fail(ErrorKind::input, "{}: a row needs five columns: name | kind | builds | variables | options", place);
   row.name = fmt::to_string(fmt::join(columns[0], " "));
   row.kind = fmt::to_string(fmt::join(columns[1], " "));
   if (!name.match_whole(row.name))
-    fail(ErrorKind::input, "{}: \"{}\": a name consists of letters, digits and .@_-", place, row.name);
+    fail(ErrorKind::input, "{}: \"{}\": a name consists of letters, digits and .@_+-", place, row.name);
   if (const std::string error = item_kind_error(row.kind); !error.empty())
     fail(ErrorKind::input, "{}: {}", place, error);
   const std::string default_kernel = std::exchange(row.builds, columns[2]).at(0);
@@ -171,6 +172,14 @@ std::vector<Configuration> read_night_table(const NightOptions& options) {
       fail(ErrorKind::input, "{}: the kind {} tests o2lab itself: run it in a checkout", place, row.kind);
     }
     row.is_main = out.empty();
+    try {
+      if (!apply_additions(row, options.additions)) {
+        fmt::print("== {}: omitted, because the lab has no source for {}\n", row.name, row.kernel());
+        continue;
+      }
+    } catch (const Error& error) {
+      fail(error.kind(), "{}: {}", place, error.what());
+    }
     out.push_back(std::move(row));
   }
   if (out.empty()) fail(ErrorKind::input, "{}: has no configuration", file);

@@ -17,6 +17,7 @@
 #include "cli/plan.h"
 #include "cli/prepare_run.h"
 #include "cli/selection.h"
+#include "cli/with_option.h"
 #include "commands/nightly/balance.h"
 #include "kernel/kernel_abilities.h"
 #include "kernel/kernel_argument.h"
@@ -111,9 +112,7 @@ static int run_plan(const PlanOptions& options) {
   if (!options.plan.empty()) return check_plan(options);
   reject_unknown_patterns(options.patterns);
   NightlyPlan plan{new_run_id(), options.run.seed, options.shards, {}};
-  for (const std::string& text :
-       options.legs.empty() ? std::vector<std::string>{kernel_of_variable(options.run.flavour) + ":all"}
-                            : options.legs)
+  for (const std::string& text : options.legs)
     if (PlannedConfiguration leg = parse_leg(text);
         std::none_of(plan.configurations.begin(), plan.configurations.end(),
                      [&](const PlannedConfiguration& one) { return one.name == leg.name; }))
@@ -168,7 +167,12 @@ A leg omits the cases that an earlier leg runs on the same kernel and topology.
   o2lab merge --plan night.json shard-*/*/latest
 
 The scripts in lab/nightly/ run these steps on one host or on several.)");
+  const KernelAdditions additions = add_with_option(args, {"--check"});
   if (!args.parse()) return 0;
+  if (options.legs.empty() && options.plan.empty())
+    options.legs = {kernel_of_variable(options.run.flavour) + ":all"};
+  for (std::string& leg : options.legs)
+    leg.replace(0, leg.find(':'), kernel_argument_with(leg.substr(0, leg.find(':')), additions));
   load_cases();
   options.omitted_from_lab_test = cases_omitted_from_lab_test(options.run.repository);
   expand_suite_names(options.patterns);

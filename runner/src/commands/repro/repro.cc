@@ -12,6 +12,7 @@
 #include "cli/case_requirements.h"
 #include "cli/command.h"
 #include "cli/prepare_run.h"
+#include "cli/with_option.h"
 #include "commands/repro/bugs_json.h"
 #include "commands/repro/repro_bundle.h"
 #include "commands/repro/repro_each.h"
@@ -222,7 +223,8 @@ static int run_repro(const ReproOptions& options, const StopFd& stop) {
 int repro_command(Args& args) {
   ReproOptions options;
   // A bundle has its own kernel, and its program knows no other.
-  if (std::ranges::none_of(args.arguments(), is_existing_bundle)) apply_kernel_variable(args, {"--json"});
+  const bool has_bundle = std::ranges::any_of(args.arguments(), is_existing_bundle);
+  if (!has_bundle) apply_kernel_variable(args, {"--json"});
   args.add(
       "ID|FILE", options.patterns,
       "Directories in cases/bugs/ (none: list them), reproducers (NAME.c, NAME.syz), or the bundle.tar.zst of a failed case, or an extracted bundle");
@@ -233,6 +235,8 @@ int repro_command(Args& args) {
           "--kernel", options.bug_kernel,
           "A kernel that bug.toml names; default: the first. You can also give a version of Debian's kernel or your own kernel, as for `o2lab run`. With --all, run only the bugs that name this kernel")
       .checked_by(kernel_option_error);
+  if (!has_bundle)
+    add_with_option_to_kernel(args, options.bug_kernel.empty() ? "debian" : options.bug_kernel, {"--json"});
   args.add(
           "--repeat", options.bug_runs,
           "Run exactly N times, to measure the failure rate. By default, each kernel runs until the symptom occurs, or often enough to see it with 99 % probability at the rate in bug.toml (at least 3 times). For a bundle, N is the maximum number of runs (default: 21)")

@@ -202,8 +202,8 @@ int run_command(Args& args) {
   add_storage_option(args, options.storages);
   args.add(
           "--selection", options.selection,
-          "Set of cases to run. smoke: ten cases for a quick check after an edit; lab-test: the standard cases that test the most per CPU second, or all that match a PATTERN; standard: all cases except the nightly ones; all: every case; nightly: every case, with the kernel's default timeouts unless --topology is given")
-      .one_of({"smoke", "lab-test", "standard", "all", "nightly"})
+          "Set of cases to run. smoke: ten cases for a quick check after an edit; lab-test: the standard cases that test the most per CPU second, or all that match a PATTERN; standard: all cases except the nightly ones; files: the standard cases for file operations; fixes: all cases for file operations, the fuzzer, and the reproducers of the lab's fixes; all: every case; nightly: every case, with the kernel's default timeouts unless --topology is given")
+      .one_of({"smoke", "lab-test", "standard", "files", "fixes", "all", "nightly"})
       .shows_default();
   add_jobs_option(
       args, options.jobs,

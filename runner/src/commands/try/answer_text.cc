@@ -45,7 +45,7 @@ class PatchSummaryWriter {
     write_new_findings();
     write_other_differences();
     if (!answer_.linux_version.empty() && !found_.compared_cases.empty()) write_line_coverage();
-    if (verdict_ != PatchVerdict::breaks) write_sweep_and_lockdep();
+    if (verdict_ != PatchVerdict::breaks) write_further_steps();
     if (answer_.fuzzing) write_fuzz_summary(out_, *answer_.fuzzing, subject(), fuzz_lead_);
     out_.add_list("New compiler warnings:", answer_.compiler_warnings);
     out_.request_blank_line();
@@ -273,17 +273,27 @@ class PatchSummaryWriter {
     out_.add_quote(one.base_failure);
   }
 
-  void write_sweep_and_lockdep() {
+  std::ptrdiff_t count_compared(const std::vector<std::string>& cases) const {
+    return std::ranges::count_if(
+        cases, [&](const std::string& name) { return std::ranges::count(found_.compared_cases, name) > 0; });
+  }
+
+  void write_further_steps() {
     std::string text = answer_.sweep ? answer_.sweep->text() : "";
-    const auto compared = std::ranges::count_if(answer_.lockdep_cases, [&](const std::string& name) {
-      return std::ranges::count(found_.compared_cases, name) > 0;
-    });
-    if (compared > 0) text += fmt::format(" {} ran under lockdep.", format_count_with_noun(compared, "case"));
+    if (const std::ptrdiff_t compared = count_compared(answer_.cases_with_fixes); compared > 0)
+      text += fmt::format(" {} also ran with the lab's fixes{}.", format_count_with_noun(compared, "case"),
+                          answer_.left_out_fixes.empty()
+                              ? ""
+                              : fmt::format(", except {} of them", answer_.left_out_fixes.size()));
+    if (!answer_.fixes_omission.empty())
+      text += " No case ran with the lab's fixes: " + answer_.fixes_omission + ".";
+    if (const std::ptrdiff_t compared = count_compared(answer_.lockdep_cases); compared > 0)
+      text += fmt::format(" {} ran under lockdep.", format_count_with_noun(compared, "case"));
     if (!answer_.lockdep_omission.empty())
       text += " No case ran under lockdep: " + answer_.lockdep_omission + ".";
     if (text.empty()) return;
     out_.request_blank_line();
-    out_.add_paragraph(trimmed(text), 5);
+    out_.add_paragraph(trimmed(text), 6);
     if (answer_.sweep)
       out_.add_list("Failed in the sweep, but not compared with the base:",
                     answer_.sweep->uncompared_failures());

@@ -4,6 +4,7 @@
 
 #include <map>
 #include <nlohmann/json.hpp>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -29,11 +30,14 @@ struct PatchTestResult {
   bool kernel_identical_to_base = false;  ///< vmlinux and the modules are identical to those of the base
   std::vector<std::string> compiler_warnings;
   PatchFindings findings;
-  std::optional<PatchFuzzResult> fuzzing;  ///< empty without --fuzz, or if the run ended before the fuzzer
-  std::optional<SweepOfChanges> sweep;     ///< empty if no sweep was planned
-  std::vector<std::string> lockdep_cases;  ///< their names in `findings`
-  std::string lockdep_omission;            ///< why the planned cases did not run under lockdep
-  std::string missing_step;                ///< why a necessary step did not run; the verdict is then no pass
+  std::optional<PatchFuzzResult> fuzzing;     ///< empty without --fuzz, or if the run ended before the fuzzer
+  std::optional<SweepOfChanges> sweep;        ///< empty if no sweep was planned
+  std::vector<std::string> lockdep_cases;     ///< their names in `findings`
+  std::string lockdep_omission;               ///< why the planned cases did not run under lockdep
+  std::vector<std::string> cases_with_fixes;  ///< their names in `findings`
+  std::set<std::string> left_out_fixes;       ///< the numbers of the fixes that these cases did not get
+  std::string fixes_omission;                 ///< why the planned cases did not run with the fixes
+  std::string missing_step;  ///< why a necessary step did not run; the verdict is then no pass
   std::map<std::string, size_t> skipped_cases_by_reason;  ///< counts of cases that the base kernel cannot run
   size_t unselected_case_count = 0;  ///< number of relevant cases that only --selection all would run
   std::string unchecked;             ///< see unchecked_text()

@@ -24,7 +24,7 @@ namespace o2lab {
 
 namespace {
 
-constexpr const char* kLockdepSuffix = "/lockdep";
+constexpr const char *kLockdepSuffix = "/lockdep", *kFixesSuffix = "/fixes";
 
 std::vector<PatchCache::Candidate> candidates_of(const PatchStrategy::Options& options) {
   std::vector<PatchCache::Candidate> out;
@@ -110,6 +110,7 @@ void PatchStrategy::run(WorkerPool& pool) {
   run_sweep(pool);
   trials_.release_held_cases();
   pool.run(*this);
+  run_with_fixes(pool);
   if (!options_.lockdep.is_cached) run_under_lockdep(pool);
   if (options_.fuzzer == nullptr || !can_continue(pool)) return;
   options_.fuzzer->run(pool);
@@ -154,6 +155,29 @@ void PatchStrategy::run_under_lockdep(WorkerPool& pool) {
   pool.run(*this);
 }
 
+void PatchStrategy::omit_fixes(const std::string& reason) {
+  answer_.fixes_omission = reason;
+  if (options_.fixes.is_required) answer_.missing_step = "no case ran with the lab's fixes: " + reason;
+}
+
+void PatchStrategy::run_with_fixes(WorkerPool& pool) {
+  if (options_.fixes.cases.empty() || trials_.has_final_regression()) return;
+  if (!can_continue(pool)) return omit_fixes("the run has ended");
+  try {
+    answer_.left_out_fixes = options_.fixes.choose();
+  } catch (const Error& error) {
+    // The patches compile without the fixes, so this is no fault of theirs.
+    if (!stop_.raised() && error.kind() != ErrorKind::kernel) answer_.host_error = error.what();
+    return omit_fixes(stop_.raised() ? "the build was interrupted" : "the build has failed");
+  }
+  for (const RegisteredCase* one : options_.fixes.cases) {
+    const std::string& name = answer_.cases_with_fixes.emplace_back(one->full_name() + kFixesSuffix);
+    subjects_.emplace(name, Subject{one, Subject::Kind::with_fixes});
+    trials_.add_case(name);
+  }
+  pool.run(*this);
+}
+
 void PatchStrategy::run_sweep(WorkerPool& pool) {
   if (options_.sweeper == nullptr || !can_continue(pool)) return;
   const auto compare_with_base = [this](const RegisteredCase& one, const CaseResult& failure) {
@@ -168,6 +192,8 @@ void PatchStrategy::run_sweep(WorkerPool& pool) {
 std::string PatchStrategy::kernel_for(const PatchTrial& trial) const {
   if (subjects_.at(trial.case_name).kind == Subject::Kind::under_lockdep)
     return options_.lockdep.build(trial.applied_patch_count);
+  if (subjects_.at(trial.case_name).kind == Subject::Kind::with_fixes)
+    return options_.fixes.build(trial.applied_patch_count);
   return trial.step == PatchTrial::Step::first_run && trial.applied_patch_count > 0 &&
                  !kernels_.with_probes.empty()
              ? kernels_.with_probes
@@ -198,6 +224,7 @@ std::optional<Trial> PatchStrategy::next_trial(const Trial*) {
               .side = static_cast<int>(started_.size() - 1),
               .label = progress_.trial_label(*trial)};
     if (subject.kind == Subject::Kind::under_lockdep) out.as = subject.one->spec.name + kLockdepSuffix;
+    if (subject.kind == Subject::Kind::with_fixes) out.as = subject.one->spec.name + kFixesSuffix;
     if (subject.kind == Subject::Kind::sweep_trial)
       options_.sweeper->prepare_repetition(trial->case_name, trial->applied_patch_count == 0, out);
     return out;
@@ -240,9 +267,10 @@ std::vector<std::string> PatchStrategy::reproducer_for(const PatchDifference& di
     if (const std::string step = trimmed(line); !step.empty() && step[0] != '#') steps.push_back(step);
   const bool steps_fit = std::ranges::all_of(
       steps, [](const std::string& step) { return step.size() <= kMaxSummaryColumns - 2; });
-  if (!steps.empty() && steps.size() <= 3 && steps_fit) return steps;
+  if (!steps.empty() && steps.size() <= 3 && steps_fit && kind != Subject::Kind::with_fixes) return steps;
   std::vector<std::string> words = options_.args_to_try_case;
   if (kind == Subject::Kind::under_lockdep) words.insert(words.end() - 1, "--lockdep");
+  if (kind == Subject::Kind::with_fixes) words.insert(words.end() - 1, "--fixes");
   words.push_back(kind == Subject::Kind::sweep_trial
                       ? options_.sweeper->write_reproducer(difference.case_name)
                   : is_case_file(spec.file) ? fs::proximate(run_.repository / spec.file).native()

@@ -28,14 +28,21 @@ std::string key_of_case(const RunOptions& run, const RegisteredCase& one);
 /// caches results without the patches, and fills in the PatchTestResult.
 ///
 /// The steps run in the order of their cost for each finding, until a regression is confirmed: the cases for
-/// the changed code, lockdep if its kernel is in the cache, the sweep, the other cases, lockdep with a first
-/// build, and the fuzzer.
+/// the changed code, lockdep if its kernel is in the cache, the sweep, the other cases, the file cases with
+/// the lab's fixes, lockdep with a first build, and the fuzzer.
 class PatchStrategy : public Strategy {
  public:
   struct Lockdep {
     std::vector<const RegisteredCase*> cases = {};
     bool is_cached = false;
     std::function<std::string(size_t patches)> build = {};  ///< like Kernels::build, but any may not compile
+    bool is_required = false;  ///< without these cases, the answer is inconclusive
+  };
+  struct Fixes {
+    std::vector<const RegisteredCase*> cases = {};
+    /// Builds the kernels with no patch and with all patches, and returns the fixes that they leave out.
+    std::function<std::set<std::string>()> choose = {};
+    std::function<std::string(size_t patches)> build = {};  ///< like Kernels::build, after `choose`
     bool is_required = false;  ///< without these cases, the answer is inconclusive
   };
   struct Options {
@@ -49,6 +56,7 @@ class PatchStrategy : public Strategy {
     std::set<std::string> first_cases = {};          ///< those of `cases` that precede the sweep; empty: all
     PatchSweeper* sweeper = nullptr;
     Lockdep lockdep = {};
+    Fixes fixes = {};
     std::optional<HostClock::time_point> budget_end = {};
   };
   struct Kernels {
@@ -71,7 +79,7 @@ class PatchStrategy : public Strategy {
  private:
   /// What a name of the scheduler stands for.
   struct Subject {
-    enum class Kind { ordinary, under_lockdep, sweep_trial };
+    enum class Kind { ordinary, under_lockdep, with_fixes, sweep_trial };
     const RegisteredCase* one;
     Kind kind = Kind::ordinary;
   };
@@ -81,6 +89,8 @@ class PatchStrategy : public Strategy {
   bool build_lockdep_kernels();
   void omit_lockdep(const std::string& reason);
   void run_under_lockdep(WorkerPool& pool);
+  void omit_fixes(const std::string& reason);
+  void run_with_fixes(WorkerPool& pool);
   void run_sweep(WorkerPool& pool);
   std::string kernel_for(const PatchTrial& trial) const;
   std::vector<std::string> reproducer_for(const PatchDifference& difference);

@@ -121,6 +121,31 @@ TEST_F(PatchStrategyTest, ReportOfLockdepCountsOnlyIfTheBaseLacksIt) {
       0);
 }
 
+TEST_F(PatchStrategyTest, FailureWithTheFixesCountsOnlyIfTheBaseWithTheFixesLacksIt) {
+  options_.fixes = {{&case_},
+                    [] { return std::set<std::string>{"0091"}; },
+                    [](size_t count) { return fmt::format("fixes {}", count); }};
+  options_.args_to_try_case = {"try", "--cases"};
+  EXPECT_EQ(try_patches(1, [](const Trial& one) { return one.kernel == "fixes 1" ? timed_out() : passed(); }),
+            1);
+  EXPECT_THAT(answer_.reproducer, ElementsAre(HasSubstr("try --fixes --cases " + case_.full_name())));
+  EXPECT_EQ(try_patches(
+                1, [](const Trial& one) { return one.kernel.starts_with("fixes") ? timed_out() : passed(); }),
+            0);
+  EXPECT_EQ(try_patches(1, all_pass), 0);
+  EXPECT_THAT(format_patch_summary(answer_),
+              HasSubstr("1 case also ran with the lab's fixes, except 1 of them."));
+}
+
+TEST_F(PatchStrategyTest, FailedBuildWithTheFixesIsNotBlamedOnThePatch) {
+  options_.fixes = {{&case_},
+                    []() -> std::set<std::string> { throw Error(ErrorKind::kernel, "file.c:1: error"); }};
+  EXPECT_EQ(try_patches(1, all_pass), 0);
+  EXPECT_THAT(format_patch_summary(answer_), HasSubstr("No case ran with the lab's fixes"));
+  options_.fixes.is_required = true;
+  EXPECT_EQ(try_patches(1, all_pass), 4);
+}
+
 TEST_F(PatchStrategyTest, RegressionOrShortBudgetAvoidsTheBuildWithLockdep) {
   plan_lockdep(false);
   EXPECT_EQ(try_patches(3, third_patch_breaks), 1);

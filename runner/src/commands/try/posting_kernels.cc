@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/error.h"
 #include "base/paths.h"
 #include "base/strings.h"
 #include "kernel/lockdep_build.h"
@@ -40,6 +41,27 @@ const std::string& PostingKernels::kernel_with_lockdep(size_t patches) {
   PostingBase base = base_;
   base.flavour = kLockdepFlavour;
   return kernels_with_lockdep_[patches] = builder_.build_posting(base, patches, stderr).name();
+}
+
+FixNumbers PostingKernels::build_without_fixes(size_t patches, const FixNumbers& fixes) {
+  const KernelRef built = builder_.build_posting_with_fixes(base_, patches, fixes, stderr);
+  kernels_with_fixes_[patches] = built.name();
+  return left_out_fixes_of(built.dir(builder_.repository()));
+}
+
+FixNumbers PostingKernels::choose_fixes(size_t patches) {
+  const auto build_base = [this](const FixNumbers& fixes) { return build_without_fixes(0, fixes); };
+  const auto build_change = [&](const FixNumbers& fixes) { return build_without_fixes(patches, fixes); };
+  return left_out_fixes_ = build_with_same_fixes(build_change({}), build_base, build_change);
+}
+
+const std::string& PostingKernels::kernel_with_fixes(size_t patches) {
+  if (!kernels_with_fixes_.contains(patches) &&
+      !std::ranges::includes(left_out_fixes_, build_without_fixes(patches, left_out_fixes_))) {
+    kernels_with_fixes_.erase(patches);
+    fail(ErrorKind::kernel, "the first {} patches conflict with a fix that the whole series allows", patches);
+  }
+  return kernels_with_fixes_.at(patches);
 }
 
 ChangedFunctions PostingKernels::changed_functions(size_t patches) {

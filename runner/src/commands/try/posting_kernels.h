@@ -36,6 +36,11 @@ class PostingKernels {
   const std::string& kernel(size_t patches);
   /// The same with lockdep. The first call may compile a whole kernel.
   const std::string& kernel_with_lockdep(size_t patches);
+  /// Builds the base and the kernel with all `patches`, both with those of the lab's fixes that fit both.
+  /// Returns the other fixes.
+  FixNumbers choose_fixes(size_t patches);
+  /// Like kernel(), with the fixes of choose_fixes(). Throws a kernel error if one of them does not fit.
+  const std::string& kernel_with_fixes(size_t patches);
   ChangedFunctions changed_functions(size_t patches);
   std::vector<ChangedLine> lines() const;
   /// Returns the compiler warnings that the first `patches` patches add in the changed files.
@@ -43,13 +48,17 @@ class PostingKernels {
 
  private:
   std::vector<std::string> warnings(size_t patches);
+  /// Returns all fixes that the new kernel lacks.
+  FixNumbers build_without_fixes(size_t patches, const FixNumbers& fixes);
 
   const KernelBuilder builder_;
   const TemporaryDir work_dir_;
   const PostingBase base_;
   std::vector<std::string> changed_paths_;
   bool has_patches_ = true;
-  std::map<size_t, std::string> kernels_, kernels_with_lockdep_;  ///< by number of patches
+  std::map<size_t, std::string> kernels_, kernels_with_lockdep_,
+      kernels_with_fixes_;  ///< by number of patches
+  FixNumbers left_out_fixes_;
 };
 
 }  // namespace o2lab

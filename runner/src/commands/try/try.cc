@@ -18,6 +18,7 @@
 #include "cli/selection.h"
 #include "cli/setting_options.h"
 #include "cli/suite.h"
+#include "cli/with_option.h"
 #include "cli/xfstests_options.h"
 #include "commands/try/try_cases.h"
 #include "commands/try/try_patch.h"
@@ -39,7 +40,7 @@ struct TryArguments : RunArguments {
   std::string watch;
   BuiltChange built_change;
   std::optional<Duration> fuzz_time, sweep_time;
-  bool whole = false, json = false, lockdep = false, no_lockdep = false;
+  bool whole = false, json = false, lockdep = false, no_lockdep = false, fixes = false, no_fixes = false;
   PatchTrialScheduler::Options trials;
 };
 
@@ -60,6 +61,8 @@ std::vector<std::string> options_for_repeat_command(const TryArguments& options)
   if (options.whole) out.emplace_back("--whole");
   if (options.lockdep) out.emplace_back("--lockdep");
   if (options.no_lockdep) out.emplace_back("--no-lockdep");
+  if (options.fixes) out.emplace_back("--fixes");
+  if (options.no_fixes) out.emplace_back("--no-fixes");
   for (auto word = options.line.args.begin(); word != options.line.args.end() && *word != "--"; ++word)
     for (const std::string name :
          {"--cases",         "--selection", "--stack",         "--fs",    "--storage",      "--topology",
@@ -133,11 +136,12 @@ int run_try(const TryArguments& arguments, const StopFd& stop) {
   const bool has_named_cases = suite || !options.typed_patterns.empty();
   const Duration sweep_time =
       arguments.sweep_time.value_or(has_named_cases ? Duration::zero() : kDefaultSweepTime);
+  const bool has_further_kernels = !has_named_cases && arguments.built_change.kernel.empty();
   TryCaseRequest request{.choice = options,
                          .default_cases = {},
                          .has_named_cases = has_named_cases,
-                         .wants_lockdep = arguments.lockdep || (!has_named_cases && !arguments.no_lockdep &&
-                                                                arguments.built_change.kernel.empty()),
+                         .wants_lockdep = arguments.lockdep || (has_further_kernels && !arguments.no_lockdep),
+                         .wants_fixes = arguments.fixes || (has_further_kernels && !arguments.no_fixes),
                          .wants_sweep = sweep_time > Duration::zero()};
   for (const RegisteredCase* one : cases_selected_by(options))
     request.default_cases.push_back(one->full_name());
@@ -166,6 +170,7 @@ int run_try(const TryArguments& arguments, const StopFd& stop) {
                  .sweep_time = sweep_time,
                  .requires_sweep = arguments.sweep_time.has_value(),
                  .requires_lockdep = arguments.lockdep,
+                 .requires_fixes = arguments.fixes,
                  .fuzz_time = arguments.fuzz_time,
                  .fuzz_file_system = options.file_systems.size() == 1 ? options.file_systems.front() : ""};
   // A version, a tree or a tarball as the base keeps its configuration.
@@ -198,6 +203,7 @@ int try_command(Args& args) {
         return "";
       })
       .shows_default();
+  add_with_option_to_kernel(args, options.base, {"--changed-kernel"});
   args.add(
           "--cases", options.patterns,
           "Run only these cases, including nightly ones: a name with the wildcards * and ?, a script, or a reproducer (NAME.c, NAME.syz). May be repeated")
@@ -223,6 +229,10 @@ int try_command(Args& args) {
   args.add_flag("--no-lockdep", options.no_lockdep,
                 "Run no cases under lockdep, whose kernel needs a whole build once")
       .excludes(lockdep);
+  const Args::Option fixes =
+      args.add_flag("--fixes", options.fixes, "Run the cases of --cases with the lab's fixes too");
+  args.add_flag("--no-fixes", options.no_fixes, "Do not repeat the file cases with the lab's fixes")
+      .excludes(fixes);
   const Args::Option budget = add_budget_option(
       args, options.budget_end,
       "Stop after this much real time, such as 30m. Builds count, but are not interrupted. Without a confirmed regression, the answer is then inconclusive");
@@ -243,6 +253,7 @@ int try_command(Args& args) {
   args.add("--changed-kernel", options.built_change.kernel,
            "For `o2lab nightly`: test this built kernel instead of patches. The base must be built too")
       .excludes(lockdep)
+      .excludes(fixes)
       .group("");
   args.add("--changed-file", options.built_change.paths, "A file that --changed-kernel changes")
       .repeatable()

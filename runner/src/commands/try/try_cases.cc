@@ -7,6 +7,7 @@
 #include "base/strings.h"
 #include "campaign/fuzz_trials.h"
 #include "cli/cases_for_changes.h"
+#include "cli/file_cases.h"
 #include "kernel/builds.h"
 #include "kernel/changed_files.h"
 #include "kernel/kernel_abilities.h"
@@ -140,6 +141,11 @@ CasesToTry cases_to_try(const TryCaseRequest& request, const RunOptions& run,
     std::ranges::copy_if(names, std::back_inserter(lockdep), [&](const std::string& name) {
       return request.has_named_cases || (is_smoke_case(name) && std::ranges::any_of(paths, is_cluster_code));
     });
+  std::vector<std::string> with_fixes;
+  if (request.wants_fixes && !has_patches(load_kernel(run.repository, run.flavour)))
+    std::ranges::copy_if(names, std::back_inserter(with_fixes), [&](const std::string& name) {
+      return request.has_named_cases || is_file_case(*find_case(name));
+    });
   if (choice.excludes_nightly_cases())
     for (const std::string& name : cases_on_stack({{}, "all", {}, {}}, stack))
       if (std::ranges::count(names, name) == 0 &&
@@ -155,6 +161,8 @@ CasesToTry cases_to_try(const TryCaseRequest& request, const RunOptions& run,
     out.cases.push_back(find_case(name));
   for (const std::string& name : prepare_runnable_cases(lockdep, run, out.left_out, stop))
     out.lockdep_cases.push_back(find_case(name));
+  for (const RegisteredCase* one : out.cases)
+    if (std::ranges::count(with_fixes, one->full_name()) > 0) out.cases_with_fixes.push_back(one);
   return out;
 }
 

@@ -11,7 +11,7 @@ struct TryCaseRequest {
   CaseChoice choice;                       ///< without patterns, the changed paths add to its cases
   std::vector<std::string> default_cases;  ///< those of `choice`, before any variant was registered
   bool has_named_cases = false;            ///< by --cases or an external suite, and not only by a stack
-  bool wants_lockdep = false, wants_sweep = false;
+  bool wants_lockdep = false, wants_fixes = false, wants_sweep = false;
 };
 
 /// `run.flavour` is the base, and `paths` are the changed files.

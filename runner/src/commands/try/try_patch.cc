@@ -137,6 +137,11 @@ PatchStrategy::Lockdep plan_lockdep(const CasesToTry& chosen, const KernelBuild&
   return {chosen.lockdep_cases, is_cached, build};
 }
 
+PatchStrategy::Fixes plan_fixes(const CasesToTry& chosen, PostingKernels& builds, size_t patches) {
+  return {chosen.cases_with_fixes, [&builds, patches] { return builds.choose_fixes(patches); },
+          [&builds](size_t count) { return builds.kernel_with_fixes(count); }};
+}
+
 /// A failure that a known bug of the base explains is not compared. A bug that only the patch brings back is.
 SweepStrategy::Options sweep_options_for(const RunOptions& run, const CasesToTry& chosen,
                                          const std::string& kernel) {
@@ -215,6 +220,8 @@ PatchTestResult try_patch(const TrySetup& setup, const std::vector<std::string>&
     records += read_file_or_empty(bug.toml_file);
   options.known_bugs_hash = std::hash<std::string>{}(records);
   answer.base_description = describe(base);
+  if (setup.requires_fixes && has_patches(base))
+    fail(ErrorKind::input, "--fixes: the base has patches already: omit the option, or use --kernel debian");
   const std::string fuzzed = setup.fuzz_time ? prepare_fuzzing(setup, answer.apply_result.paths) : "";
   const CasesToTry chosen = setup.cases(run, answer.apply_result.paths);
   options.cases = chosen.cases;
@@ -253,6 +260,8 @@ PatchTestResult try_patch(const TrySetup& setup, const std::vector<std::string>&
   options.first_cases = chosen.first_cases;
   options.lockdep = plan_lockdep(chosen, base, builds);
   options.lockdep.is_required = setup.requires_lockdep;
+  options.fixes = plan_fixes(chosen, builds, options.trials.patches);
+  options.fixes.is_required = setup.requires_fixes;
   if (setup.requires_sweep && !chosen.sweep_omission.empty())
     answer.missing_step = "no task was parked: " + chosen.sweep_omission;
   options.budget_end = setup.limits.budget_end;

@@ -14,7 +14,7 @@ namespace o2lab {
 struct CasesToTry {
   std::vector<const RegisteredCase*> cases;
   std::set<std::string> first_cases;  ///< see PatchStrategy::Options
-  std::vector<const RegisteredCase*> lockdep_cases;
+  std::vector<const RegisteredCase*> lockdep_cases, cases_with_fixes;
   std::vector<CaseSpec> scenarios;
   std::string sweep_omission;              ///< why the base can park in none of the scenarios for the change
   std::map<std::string, size_t> left_out;  ///< the number of cases that the base kernel cannot run, by reason
@@ -39,9 +39,10 @@ struct TrySetup {
   std::vector<std::string> typed_options;  ///< the options that a user needs to repeat the command
   BuiltChange built_change = {};           ///< if it has a kernel, there are no patches
   Duration sweep_time = {};
-  bool requires_sweep = false, requires_lockdep = false;  ///< the user has given their options
-  std::optional<Duration> fuzz_time = {};                 ///< --fuzz
-  std::string fuzz_file_system = {};                      ///< empty: the one that the patches change
+  /// The user has given the options of these steps.
+  bool requires_sweep = false, requires_lockdep = false, requires_fixes = false;
+  std::optional<Duration> fuzz_time = {};  ///< --fuzz
+  std::string fuzz_file_system = {};       ///< empty: the one that the patches change
 };
 
 /// Returns the name of the base kernel to report, given that it was built as `flavour`. With --whole, the
