@@ -124,6 +124,11 @@ LAB_CASE(
   Undo held = lab.fault_disk(lab.node(1), disk_hang().writes().but_heartbeat());
   lab.wait_event("node 1 to begin the replay", before, recovery_latest(lab) + 30s,
                  line_of(1, "Begin replay journal (node 2"));
+  // Each node has its own timer, and a mount fails while its node waits for the dead one.
+  lab.wait_until("node 3 to declare node 2 dead", 30s, [&] {
+    const NodeSet live = lab.o2cb().live_nodes(lab.node(3));
+    return PredicateResult{!live.contains(2), text_of(live)};
+  });
   const auto mounting = lab.o2cb().begin_mount(lab.node(3));
   lab.let_pass("node 1 is held in the middle of the replay", 10s);
   EXPECT_TRUE(mounting->running()) << "node 3 did not wait for the recovery of node 2";
