@@ -12,6 +12,7 @@
 #include "base/strings.h"
 #include "base/valid_text.h"
 #include "judge/dlm_wait_audit.h"
+#include "judge/gfs2_check.h"
 #include "judge/headline.h"
 #include "judge/older_results.h"
 
@@ -83,7 +84,9 @@ FindingId id_of(const Finding& finding) {
   if (finding.kind == FindingKind::audit) {
     const std::optional<Pattern::Match> code =
         is_fsck_finding(finding) ? find_fsck_problem_code(seen) : std::nullopt;
-    return {finding.kind, finding.audit, code ? code->groups.front() : mask_numbers_in_all_lines(seen)};
+    // The findings that earlier releases have stored lack that summary.
+    const std::string lines = seen.substr(0, seen.find(kDamageOfOneNamelessInode));
+    return {finding.kind, finding.audit, code ? code->groups.front() : mask_numbers_in_all_lines(lines)};
   }
   // The text after the colon is dropped, because it quotes the console line that led to the node's death.
   if (finding.kind == FindingKind::death)

@@ -7,6 +7,7 @@
 #include <cinttypes>
 #include <cstdio>
 #include <fstream>
+#include <set>
 
 #include "base/error.h"
 #include "base/pattern.h"
@@ -62,6 +63,43 @@ bool is_caused_by_unwritten_inodes(const std::string& line, const std::vector<ui
   return !blocks.empty() &&
          (is_about_resource_group_counts(line) || line == "The bitmap inconsistency was ignored." ||
           line == "The bitmap was fixed.");
+}
+
+/// Returns the numbers of blocks and inodes in a line. fsck.gfs2 prints each in decimal and in hexadecimal.
+std::set<std::string> blocks_named_in(std::string line) {
+  static const Pattern block(R"(([0-9]+)(?: \(|/)0x[0-9a-f]+\))");
+  std::set<std::string> out;
+  while (const std::optional<Pattern::Match> match = block.find_first(line)) {
+    out.insert(match->groups.at(1));
+    line = match->after;
+  }
+  return out;
+}
+
+/// Returns true if the damage is one inode without a name, and nothing but the blocks that it points to. A
+/// crash during a create leaves that (cases/bugs/gfs2-crash-revives-old-inode). fsck does not say which inode
+/// points to a free block, so all such blocks count as those of this inode, unless it is empty.
+bool is_confined_to_one_nameless_inode(const std::vector<std::string>& damage) {
+  const auto finds_inode = [](const std::string& line) {
+    return line.starts_with("Found unlinked inode at ");
+  };
+  if (std::ranges::count_if(damage, finds_inode) != 1) return false;
+  const std::set<std::string> inode = blocks_named_in(*std::ranges::find_if(damage, finds_inode));
+  const auto names_any_of = [](const std::string& line, const std::set<std::string>& blocks) {
+    return std::ranges::any_of(blocks_named_in(line),
+                               [&](const std::string& one) { return blocks.contains(one); });
+  };
+  const bool may_have_blocks = std::ranges::count(damage, "Unlinked inode has zero size") == 0;
+  std::set<std::string> affected = inode;
+  for (const std::string& line : damage)
+    if (names_any_of(line, inode) || (may_have_blocks && contains(line, " was 'free', should be ")))
+      affected.merge(blocks_named_in(line));
+  return std::ranges::all_of(damage, [&](const std::string& line) {
+    return names_any_of(line, affected) || is_about_resource_group_counts(line) ||
+           contains_any_of(line, {"Unlinked inode has zero size", "Unlinked inode left unlinked",
+                                  "The bitmap inconsistency was ignored.", "The bitmap was fixed.",
+                                  "Metadata type is ", "Invalid inode not deleted."});
+  });
 }
 
 /// Blocks that the bitmaps mark as used, but that are not reachable from any directory entry.
@@ -146,6 +184,7 @@ VolumeCheckResult parse_fsck_gfs2_output(const std::string& fsck_output, bool cr
   if (!leaks_tolerated && !unlinked.empty())
     out.damage = fmt::format("{} blocks are leaked beside the {} that unlinked inodes own\n",
                              unreachable.count - unlinked_blocks, unlinked_blocks);
+  std::vector<std::string> damage = split_lines(out.damage);  // with the omitted lines
   size_t found = 0, omitted = 0;
   std::set<std::string> kinds;
   static const Pattern number("0x[0-9a-f]+|[0-9]+");
@@ -159,17 +198,22 @@ VolumeCheckResult parse_fsck_gfs2_output(const std::string& fsck_output, bool cr
         is_caused_by_unwritten_inodes(line, unwritten))
       continue;
     int journal = 0;
-    if (line.ends_with(" is dirty") && std::sscanf(line.c_str(), "Journal #%*d (\"journal%d", &journal) == 1)
+    if (line.ends_with(" is dirty") &&
+        std::sscanf(line.c_str(), "Journal #%*d (\"journal%d", &journal) == 1) {
       out.dirty_journals.insert(journal);
-    else if (is_about_statfs(line))
+    } else if (is_about_statfs(line)) {
       wrong_statfs = true;
-    else if (const bool is_new_kind = kinds.insert(number.replace_all(line, "")).second;
-             ++found <= kMaxLines || (is_new_kind && kinds.size() <= kMaxKinds))
-      out.damage += line + "\n";
-    else
-      ++omitted;
+    } else {
+      damage.push_back(line);
+      const bool is_new_kind = kinds.insert(number.replace_all(line, "")).second;
+      if (++found <= kMaxLines || (is_new_kind && kinds.size() <= kMaxKinds))
+        out.damage += line + "\n";
+      else
+        ++omitted;
+    }
   }
   if (omitted > 0) out.damage += fmt::format("and {} more\n", omitted);
+  if (is_confined_to_one_nameless_inode(damage)) out.damage += std::string(kDamageOfOneNamelessInode) + "\n";
   if (!unwritten.empty())
     out.crash_inconsistencies =
         fmt::format("block {} is marked as an inode and holds none", fmt::join(unwritten, ", "));

@@ -8,6 +8,9 @@
 
 namespace o2lab {
 
+/// The last line of damage that a crash during a create can explain. The records of bugs match it.
+inline constexpr const char* kDamageOfOneNamelessInode = "all damage can belong to one inode without a name";
+
 bool is_gfs2_volume(const fs::path& image);
 
 /// Parses the output of fsck.gfs2.

@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/fd.h"
 #include "base/temporary_dir.h"
+#include "judge/finding_id.h"
 
 namespace o2lab {
 namespace gfs2_check_test {
@@ -59,6 +60,37 @@ TEST(Gfs2Check, UnwrittenInodeExcusesOnlyItsOwnBlock) {
   EXPECT_EQ(parse_fsck_gfs2_output(unwritten, false).crash_inconsistencies,
             "block 18805 is marked as an inode and holds none");
   EXPECT_EQ(parse_fsck_gfs2_output(unwritten + kLinks + kUsedButFree, false).damage, kLinks + kUsedButFree);
+}
+
+TEST(Gfs2Check, SaysWhetherDamageIsConfinedToOneNamelessInode) {
+  const auto is_confined = [](const std::string& output) {
+    return parse_fsck_gfs2_output(output, false)
+        .damage.ends_with("\nall damage can belong to one inode without a name\n");
+  };
+  const std::string nameless = "Found unlinked inode at 2349 (0x92d)\nUnlinked inode left unlinked\n";
+  const std::string claims_free_block =
+      "Block 2350 (0x92e) was 'free', should be data.\nThe bitmap inconsistency was ignored.\n"
+      "Block 2350 (0x92e) bitmap says 0 (free) but FSCK saw 1 (data)\nMetadata type is 1 (data)\n"
+      "Bitmap at block 2350 (0x92e) left inconsistent\n"
+      "RG #2074 (0x81a) free count inconsistent: is 14043 should be 14040\n";
+  const std::string claims_used_block =
+      "Found duplicate data block 100 (0x64) referenced as data by dinode 2349 (0x92d)\nInvalid inode not deleted.\n"
+      "Block 100 (0x64) has 2 inodes referencing it for a total of 2 duplicate references:\n"
+      "Inode (null) (18/0x12) has 1 reference(s) to block 100 (0x64) (as data)\n"
+      "Inode (null) (2349/0x92d) has 1 reference(s) to block 100 (0x64) (as data)\n";
+  EXPECT_TRUE(is_confined(nameless));
+  EXPECT_TRUE(is_confined(claims_free_block + claims_used_block + nameless));
+  EXPECT_FALSE(is_confined(claims_free_block));
+  EXPECT_FALSE(is_confined(claims_free_block + nameless + "Unlinked inode has zero size\n"));
+  const auto id_of_damage = [](const std::string& text) {
+    return id_of({.text = text, .kind = FindingKind::audit, .audit = "fsck_clean"});
+  };
+  EXPECT_EQ(id_of_damage(parse_fsck_gfs2_output(nameless, false).damage), id_of_damage(nameless));
+  for (const std::string& other :
+       {kLinks, kLeaked, std::string("jid=1: journal was cleared.\n"),
+        std::string("Found unlinked inode at 2354 (0x932)\n"),
+        std::string("Found duplicate data block 200 (0xc8) referenced as data by dinode 18 (0x12)\n")})
+    EXPECT_FALSE(is_confined(claims_free_block + claims_used_block + nameless + other)) << other;
 }
 
 TEST(Gfs2Check, DiscardedJournalAndMissingStatfsFileAreDamage) {
