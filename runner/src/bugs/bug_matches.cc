@@ -43,7 +43,8 @@ bool further_symptom_applies(const FurtherSymptom& further, const CaseResult& re
   return (further.case_patterns.empty() ? is_in_subject_folder(name)
                                         : std::ranges::any_of(further.case_patterns, matches)) &&
          std::ranges::all_of(further.log_regexes, [&](const std::string& pattern) {
-           return node_logs_match(pattern, result, run_dir);
+           const bool is_negated = pattern.starts_with('!');
+           return node_logs_match(pattern.substr(is_negated ? 1 : 0), result, run_dir) != is_negated;
          });
 }
 

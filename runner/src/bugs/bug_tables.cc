@@ -82,7 +82,8 @@ FurtherSymptom read_further_symptom(const toml::table& table, const std::string&
   for (const std::string& pattern : out.log_regexes)
     if (const std::string error = pattern_error(pattern); !error.empty())
       fail(ErrorKind::input, "{}: log {}", place, error);
-  if (out.log_regexes.empty() && (out.retry || out.case_patterns.empty()))
+  const auto is_negated = [](const std::string& pattern) { return pattern.starts_with('!'); };
+  if (std::ranges::all_of(out.log_regexes, is_negated) && (out.retry || out.case_patterns.empty()))
     fail(ErrorKind::input,
          "{}: log is missing: with retry or without cases, only a log line tells the bug from others", place);
   if (out.symptom.console_regex.empty() && out.symptom.finding_regex.empty())

@@ -7,6 +7,7 @@
 #include "base/temporary_dir.h"
 #include "bugs/bug_matches.h"
 #include "bugs/toml_entries.h"
+#include "judge/gfs2_check.h"
 
 namespace o2lab::shipped_symptoms_test {
 
@@ -44,6 +45,47 @@ TEST(ShippedSymptoms, ExcuseTheRecordedFindingButNoOtherDamage) {
     for (const auto& [from, to] : *sample["other"].as_table())
       EXPECT_FALSE(is_excused(sample, std::string(from.str()), to.value_or(""))) << bug << ": " << from.str();
   }
+}
+
+bool is_retried(const std::string& bug, const Finding& finding, const std::string& console) {
+  CaseResult result;
+  result.suite = "Power";
+  result.name = "Any";
+  result.verdict = Verdict::fail;
+  result.dir = ".";
+  result.messages = {finding};
+  const TemporaryDir run(fs::temp_directory_path());
+  write_file(run.path() / "node1.console", console);
+  const std::vector<Bug> bugs{load_bug(repository_root(), bug, BugReferences::unchecked)};
+  return match_known_race(bugs, result, run.path()) != nullptr;
+}
+
+TEST(ShippedSymptoms, RetryOneRevivedInodeButNoLargerLeak) {
+  const auto retries = [](const std::string& fsck_output) {
+    return is_retried("gfs2-crash-revives-old-inode",
+                      {.text = "fsck.gfs2 -n: exit 4: " + parse_fsck_gfs2_output(fsck_output, false).damage,
+                       .kind = FindingKind::audit,
+                       .audit = "fsck_clean",
+                       .of_data = true},
+                      "gfs2: fsid=lab:volume0.1: jid=0: Replaying journal...0x1 to 0x9\n");
+  };
+  const std::string one =
+      "Found unlinked inode at 18543 (0x486f)\nUnlinked inode has zero size\nUnlinked inode left unlinked\n";
+  EXPECT_TRUE(retries(one));
+  EXPECT_FALSE(retries(one + "Found unlinked inode at 18544 (0x4870)\n"));
+  EXPECT_FALSE(retries(one + "Link count inconsistent for inode 18540 (0x486c) has 5 but fsck found 2.\n"));
+}
+
+TEST(ShippedSymptoms, RetryAnOvertakenReplayButNoUnreadableJournal) {
+  const std::string error =
+      "gfs2: fsid=lab:volume0.0: fatal: filesystem consistency error - function = gfs2_make_fs_rw, file = fs/gfs2/super.c\n";
+  const auto retries = [&](const std::string& line) {
+    return is_retried("gfs2-mount-overtakes-replay", {.text = error, .kind = FindingKind::kernel_report},
+                      "gfs2: fsid=lab:volume0.0: jid=0: Journal replayed in 90ms\n" + error + line);
+  };
+  EXPECT_TRUE(retries("gfs2: fsid=lab:volume0.0: can't make FS RW: -5\n"));
+  EXPECT_FALSE(retries("gfs2: fsid=lab:volume0.0: can't make FS RW: -12\n"));
+  EXPECT_FALSE(retries("I/O error, dev sda, sector 88 op 0x0:(READ) flags 0x0 phys_seg 1 prio class 2\n"));
 }
 
 // Any change above such a line would turn a known bug into a new failure.
