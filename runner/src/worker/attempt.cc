@@ -19,6 +19,7 @@
 #include "judge/case_skip.h"
 #include "judge/clock_lag.h"
 #include "judge/failure_signature.h"
+#include "judge/fence_oracle.h"
 #include "judge/finding_id.h"
 #include "judge/lock_state.h"
 #include "judge/setup_failure.h"
@@ -64,6 +65,32 @@ std::optional<Finding> infrastructure_failure_finding(LabContext& lab, size_t fi
   finding.nodes = {died[0].node};
   finding.at = died[0].at;
   return finding;
+}
+
+/// Returns what a node did that can have broken the set-up, such as its SSH connection; empty if there is
+/// nothing. These events need not be findings: an OOM kill is no fault, and deaths are tolerated while the
+/// state of a failure is saved.
+std::string sign_of_kernel_fault(const EventLog& events, size_t first_event, const CaseResult& result) {
+  if (!result.kernel_reports.empty()) {
+    const CaseKernelReport& report = result.kernel_reports.front();
+    return fmt::format("node {} has reported: {}", report.node, report.title);
+  }
+  std::set<int> booted;
+  const std::vector<Event> signs = events.since(first_event, [&](const Event& event) {
+    if (event.is(event_type::kSshReady)) booted.insert(event.node);
+    if (event.is(event_type::kNodeDied)) {
+      // A silent reset looks like a crash of QEMU. Before a node has answered, the latter is more likely.
+      const std::string cause = event.fields.value("cause", "");
+      return cause != name_of(Cause::host_power) &&
+             (cause != name_of(Cause::unknown) || booted.contains(event.node));
+    }
+    return event.is(event_source::kConsole, name_of(ReportKind::oom_kill));
+  });
+  if (signs.empty()) return {};
+  const Event& first = signs.front();
+  return first.is(event_type::kNodeDied)
+             ? fmt::format("node {} has died by {}", first.node, first.fields.value("cause", ""))
+             : fmt::format("node {} has reported: {}", first.node, first.fields.value("title", ""));
 }
 
 /// Returns the suite name in snake_case, for the field "family" of results.
@@ -400,7 +427,11 @@ void CaseAttempt::decide_verdict(const CaseSpec& spec, const fs::path& case_dir,
   }
   const auto starts_body = [](const Event& event) { return event.is(event_type::kCaseBodyStarted); };
   if (lab_.events().since(first_event_position_, starts_body).empty()) {
-    was_host_at_fault_ = result.failure == FailureClass::infra;
+    if (result.failure == FailureClass::infra && !was_host_at_fault_) {
+      const std::string sign = sign_of_kernel_fault(lab_.events(), first_event_position_, result);
+      was_host_at_fault_ = sign.empty();
+      if (!sign.empty()) result.messages.push_back({"the kernel may be the cause, because " + sign});
+    }
     if (has_setup_of_user(spec, context.topology)) reclassify_as_setup_failure(result);
   }
   result.verdict = verdict_of(record, result.failure);

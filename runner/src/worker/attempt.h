@@ -31,7 +31,7 @@ class CaseAttempt {
   size_t first_event() const { return first_event_position_; }
   HostLag clock_lag() const;
   /// True if the attempt failed because a program on the host did, or because the lab could not start the
-  /// nodes.
+  /// nodes, although none of them has died or logged a kernel report.
   bool was_host_at_fault() const { return was_host_at_fault_; }
 
  private:

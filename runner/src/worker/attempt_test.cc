@@ -23,6 +23,7 @@ class OffCluster : public ClusterSource {
   bool prepare_for_case(const CaseSpec&) override { return !before || before(); }
   std::string bring_up(const CaseSpec& spec, const fs::path& case_dir, uint64_t) override {
     calls.emplace_back("bring_up");
+    if (during) during();
     if (fails) fail(ErrorKind::infra, "no cluster today");
     live_.create_cluster(lab_.cluster_plan_for(spec, case_dir));
     return "key";
@@ -41,6 +42,7 @@ class OffCluster : public ClusterSource {
   std::vector<std::string> calls;
   bool fails = false;
   std::function<bool()> before;  ///< if set, prepare_for_case() returns its result
+  std::function<void()> during;  ///< if set, bring_up() calls it
 
  private:
   LabContext& lab_;
@@ -164,6 +166,41 @@ TEST_F(CaseAttemptTest, FailedClusterStartIsAnInfraError) {
   EXPECT_EQ(result.verdict, Verdict::error);
   EXPECT_EQ(result.failure, FailureClass::infra);
   EXPECT_THAT(source_.calls, ElementsAre("bring_up", "release", "end"));
+}
+
+TEST_F(CaseAttemptTest, FailedSetUpIsNotBlamedOnTheHostIfTheKernelMayHaveCausedIt) {
+  source_.fails = true;
+  const auto blames_host = [&](std::function<void()> event) {
+    source_.during = std::move(event);
+    CaseAttempt attempt(lab_, live_, evidence_, bundle_, source_);
+    const CaseResult result = attempt.run(one_case([](Lab&) {}), lab_.run_dir(), 7, nullptr, {});
+    EXPECT_EQ(result.verdict, Verdict::error);
+    const auto names_node = [](const Finding& one) {
+      return one.text.starts_with("the kernel may be the cause, because node 2 has ");
+    };
+    EXPECT_NE(std::ranges::any_of(result.messages, names_node), attempt.was_host_at_fault());
+    return attempt.was_host_at_fault();
+  };
+  const auto dies_by = [&](Cause cause) {
+    return [this, cause] { lab_.events().add(2, event_type::kNodeDied, {{"cause", name_of(cause)}}); };
+  };
+  EXPECT_TRUE(blames_host({}));
+  EXPECT_TRUE(blames_host(dies_by(Cause::host_power))) << "the lab ends each attempt in this way";
+  EXPECT_TRUE(blames_host(dies_by(Cause::unknown))) << "QEMU did not come up";
+  EXPECT_FALSE(blames_host([&] {
+    lab_.events().add(2, event_type::kSshReady);
+    dies_by(Cause::unknown)();
+  }));
+  EXPECT_FALSE(blames_host(dies_by(Cause::quorum)));
+  EXPECT_FALSE(blames_host([&] {
+    lab_.events().add(2, "console", "oom_kill", {{"title", "Out of memory: Killed process 7 (sshd)"}});
+  }));
+  EXPECT_FALSE(blames_host([&] {
+    KernelReport report;
+    report.kind = ReportKind::warning;
+    evidence_.record.tolerate_reports("");
+    evidence_.record.report(2, report);
+  }));
 }
 
 TEST_F(CaseAttemptTest, KernelReportBeforeTheCaseBeginsFailsIt) {
