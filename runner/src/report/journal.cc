@@ -168,6 +168,17 @@ void Journal::read_result(CaseResult result, ReadState& state) {
   shift_timestamps(result, clock);
   set_file_clock_offset(run_, result.folder(), clock);
   const std::string full_name = result.full_name();
+  // A failure is recorded before its faults are shrunk, and again afterwards.
+  const auto is_early_verdict = [&](const CaseResult& one) {
+    return one.verdict == Verdict::fail && one.started == result.started && !one.dir.empty() &&
+           one.dir == result.dir && one.full_name() == full_name;
+  };
+  const auto early =
+      result.verdict == Verdict::fail ? std::ranges::find_if(run_.cases, is_early_verdict) : run_.cases.end();
+  if (early != run_.cases.end()) {
+    *early = std::move(result);
+    return;
+  }
   discarded_attempts_by_case_[full_name] += result.attempts - 1;
   // A result replaces a result without a verdict from before the resume if both belong to the same repetition
   // of the case. The seed identifies the repetition. A seed of 0 matches any repetition: skipped cases have

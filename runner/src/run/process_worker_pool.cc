@@ -18,6 +18,7 @@
 #include "caseapi/case_spec.h"
 #include "caseapi/servers.h"
 #include "report/terminal_text.h"
+#include "report/write.h"
 #include "worker/json_lines.h"
 
 namespace o2lab {
@@ -196,6 +197,8 @@ void ProcessWorkerPool::on_message(WorkerProcess& worker, const nlohmann::json& 
   } else if (message.contains("verdict")) {
     const CaseResult& result = worker.early_verdict.emplace(message["verdict"].get<CaseResult>());
     activity_line_.clear();
+    // The strategy writes the excuse into the final result. Without that result, --resume repeats the case.
+    if (!message.value("excused", false)) store_early_verdict(result);
     if (!limits_.quiet)
       print_remark("{} has failed, and runs again with fewer faults: {}", result.full_name(),
                    first_line(result.reason()));
@@ -215,6 +218,17 @@ void ProcessWorkerPool::on_message(WorkerProcess& worker, const nlohmann::json& 
       first_error_.emplace(message.value("kind", ErrorKind::infra), message.value("error", ""));
     if (first_worker_ready_)
       fatal_error_ = fmt::format("lab {}: {}", worker.number, message.value("error", ""));
+  }
+}
+
+void ProcessWorkerPool::store_early_verdict(CaseResult result) {
+  if (journal().session_count() == 0) return;
+  result.messages.push_back({"the faults have not been shrunk yet"});
+  try {
+    journal().add(result);
+    write_case_reports(result, run_dir_);
+  } catch (const Error& error) {
+    print_remark("{}", error.what());
   }
 }
 

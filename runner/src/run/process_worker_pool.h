@@ -46,6 +46,9 @@ class ProcessWorkerPool final : public WorkerPool {
   /// Kills workers that exceed the trial timeout, or that still run a trial long after a stop request.
   void kill_stuck_workers();
   void on_message(WorkerProcess& worker, const nlohmann::json& message);
+  /// Stores a failure whose faults are being shrunk, so that it survives a kill of the run. The final result
+  /// replaces it.
+  void store_early_verdict(CaseResult result);
   void forward_stderr(WorkerProcess& worker);
   void on_trial_end(WorkerProcess& worker, CaseResult result);
   void on_worker_exit(WorkerProcess& worker);

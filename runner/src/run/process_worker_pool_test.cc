@@ -10,6 +10,7 @@
 
 #include "base/temporary_dir.h"
 #include "caseapi/case_spec.h"
+#include "report/outcome.h"
 #include "worker/json_lines.h"
 
 namespace o2lab {
@@ -30,6 +31,16 @@ int fake_worker(int number, int fd, const StopFd& stop) {
       if (result.name == "DiesWhileShrinking") {
         result.verdict = Verdict::fail;
         lines.send({{"verdict", result}});
+      }
+      if (result.name.starts_with("Shrinks")) {
+        result.verdict = Verdict::fail;
+        result.dir = "cases/" + result.name;
+        lines.send({{"verdict", result}, {"excused", result.name == "ShrinksKnownBug"}});
+        pollfd raised{stop.get(), POLLIN, 0};
+        ::poll(&raised, 1, 20000);
+        result.messages.push_back({"shrunk"});
+        lines.send({{"result", result}});
+        continue;
       }
       if (result.name.starts_with("Dies")) ::raise(SIGKILL);
       if (result.name == "Waits" || result.name == "OnServers") {
@@ -74,8 +85,8 @@ class ListStrategy : public Strategy {
 class ProcessPoolTest : public testing::Test {
  protected:
   static void SetUpTestSuite() {
-    for (const char* name :
-         {"Passes", "Fails", "Dies", "DiesWhileShrinking", "Waits", "Breaks", "Other", "OnServers"}) {
+    for (const char* name : {"Passes", "Fails", "Dies", "DiesWhileShrinking", "Shrinks", "ShrinksKnownBug",
+                             "Waits", "Breaks", "Other", "OnServers"}) {
       CaseSpec spec;
       spec.suite = "ProcessPoolTest";
       spec.name = name;
@@ -137,6 +148,35 @@ TEST_F(ProcessPoolTest, VerdictSurvivesAWorkerThatDiesWhileItShrinks) {
   const std::vector<CaseResult>& results = run(strategy);
   EXPECT_EQ(results.at(0).verdict, Verdict::fail);
   EXPECT_EQ(results.at(1).verdict, Verdict::error);
+}
+
+TEST_F(ProcessPoolTest, JournalHasAFailureOnceDuringAndAfterItsShrinking) {
+  ListStrategy strategy{"ShrinksKnownBug", "Shrinks"};
+  start({.workers = 2}).journal() = Journal(dir_.path(), {.args = {"run"}}, {});
+  const Deadline deadline = Deadline::in_host_time(10s);
+  pool_->run_until(strategy,
+                   [&] { return !Journal::read(dir_.path()).run().cases.empty() || deadline.passed(); });
+  EXPECT_THAT(strategy.received, ElementsAre());
+  const RunResult killed = read_run(dir_.path());
+  EXPECT_THAT(killed.cases, ElementsAre(testing::AllOf(testing::Field(&CaseResult::name, "Shrinks"),
+                                                       testing::Field(&CaseResult::verdict, Verdict::fail))));
+  stop_.raise();
+  pool_->finish(strategy);
+  const RunResult interrupted = read_run(dir_.path());
+  EXPECT_EQ(interrupted.cases.size(), 2U);
+  for (const CaseResult& one : interrupted.cases) {
+    EXPECT_EQ(one.verdict, Verdict::fail);
+    EXPECT_THAT(one.messages, ElementsAre(testing::Field(&Finding::text, "shrunk")));
+  }
+}
+
+TEST_F(ProcessPoolTest, FailureStaysWhenTheBudgetEndsItsShrinking) {
+  ListStrategy strategy{"Shrinks"};
+  start({.budget_end = HostClock::now() + 2s}).journal() = Journal(dir_.path(), {.args = {"run"}}, {});
+  pool_->run(strategy);
+  pool_->finish(strategy);
+  EXPECT_TRUE(pool_->is_out_of_time());
+  EXPECT_THAT(read_run(dir_.path()).cases, ElementsAre(testing::Field(&CaseResult::verdict, Verdict::fail)));
 }
 
 TEST_F(ProcessPoolTest, StartsNoMoreWorkersThanTrials) {

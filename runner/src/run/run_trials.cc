@@ -97,8 +97,9 @@ int run_trials(Strategy& strategy, RunOptions options, WorkerPool::Limits limits
   if (options.keep_failed_nodes) limits.trial_timeout = Duration::zero();
   choose_accelerators(options);
   const OpenedClaim* claim = inherited_claim();
-  ProcessWorkerPool pool([&](int number, int fd) { return serve_trials(options, stop, number, fd); },
-                         options.results_dir / options.run_id, limits, stop);
+  ProcessWorkerPool pool(
+      [&](int number, int fd) { return serve_trials(options, stop, number, fd, limits.budget_end); },
+      options.results_dir / options.run_id, limits, stop);
   pool.estimate_trials_by([times = RecordedTimes(options)](const std::string& name) {
     return times.duration_for_planning(name);
   });

@@ -15,7 +15,7 @@ namespace o2lab {
 ///   for each trial  receives {"trial": Trial}
 ///                   sends {"doing": progress text} periodically
 ///                   sends {"stays": true} when --keep holds a failed case for inspection
-///                   sends {"verdict": CaseResult} before it shrinks the faults of a failed case
+///                   sends {"verdict": CaseResult, "excused": bool} before it shrinks the faults of a failure
 ///                   sends {"result": CaseResult, "broken": the reason why no further case can run}
 ///   at end of file  sends {"totals": RunResult::host}
 class JsonLines {

@@ -3,6 +3,8 @@
 
 #include <fmt/ranges.h>
 
+#include <algorithm>
+
 #include "base/installed.h"
 #include "base/shell_words.h"
 #include "stack/o2cb_files.h"
@@ -12,6 +14,12 @@ namespace o2lab {
 bool fails_in_same_way(const CaseResult& retry, const FailureSignature& first) {
   return retry.verdict == Verdict::fail &&
          matches_failure_signature(signature_of(retry), match_by_source_location_only(first));
+}
+
+HostClock::time_point shrink_deadline(HostClock::time_point now,
+                                      std::optional<HostClock::time_point> budget_end) {
+  constexpr Duration kMaxTime = 15min;
+  return now + (budget_end ? std::min<Duration>(kMaxTime, (*budget_end - now) / 2) : kMaxTime);
 }
 
 Schedule shrink_until(HostClock::time_point deadline, const Schedule& failing, int max_tries,

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "base/paths.h"
@@ -16,7 +17,10 @@ namespace o2lab {
 /// indicates a different bug and does not count.
 bool fails_in_same_way(const CaseResult& retry, const FailureSignature& first);
 
-inline constexpr Duration kMaxScheduleShrinkTime = 15min;
+/// Returns the time after which shrinking starts no rerun: after 15 minutes, or after half of the rest of the
+/// run's budget. The other half is for the bundle of the failure, and for the remaining cases.
+HostClock::time_point shrink_deadline(HostClock::time_point now,
+                                      std::optional<HostClock::time_point> budget_end);
 
 /// Like shrink(), but starts no rerun after the deadline.
 Schedule shrink_until(HostClock::time_point deadline, const Schedule& failing, int max_tries,

@@ -51,6 +51,14 @@ TEST(SmallerSchedule, CommandIncludesScheduleSeedKernelAndTopology) {
   EXPECT_TRUE(rerun_command_for(run).ends_with(" --kernel patched --topology five-node"));
 }
 
+TEST(SmallerSchedule, SearchLeavesHalfOfTheBudget) {
+  const HostClock::time_point now = HostClock::now();
+  EXPECT_EQ(shrink_deadline(now, {}), now + 15min);
+  EXPECT_EQ(shrink_deadline(now, now + 6h), now + 15min);
+  EXPECT_EQ(shrink_deadline(now, now + 10min), now + 5min);
+  EXPECT_LT(shrink_deadline(now, now - 1s), now);
+}
+
 TEST(SmallerSchedule, MessageStatesWhetherTheFailureReproduced) {
   const Schedule whole = make_schedule(7, 3, 3);
   Schedule smallest = whole;

@@ -60,7 +60,8 @@ std::optional<Trial> receive_next_trial(JsonLines& lines, int fd, const StopFd& 
   }
 }
 
-int run_trial_loop(const RunOptions& options, const StopFd& stop, int number, int fd) {
+int run_trial_loop(const RunOptions& options, const StopFd& stop, int number, int fd,
+                   std::optional<HostClock::time_point> budget_end) {
   JsonLines lines(fd);
   try {
     // Discard GoogleTest's report of a case: the parent process prints it from the result.
@@ -70,7 +71,12 @@ int run_trial_loop(const RunOptions& options, const StopFd& stop, int number, in
     chosen.lab_number_in_run = number;
     chosen.on_keep = [&] { lines.send({{"stays", true}}); };
     Worker worker(chosen, stop);
-    worker.on_early_verdict([&](const CaseResult& result) { lines.send({{"verdict", result}}); });
+    worker.set_budget_end(budget_end);
+    worker.on_early_verdict([&](const CaseResult& result) {
+      const bool is_excused =
+          options.is_expected_failure && options.is_expected_failure(result, worker.lab().run_dir());
+      lines.send({{"verdict", result}, {"excused", is_excused}});
+    });
     const ExpectationListener expectations(worker);
     lines.send({{"ready", worker.lab().result()}});
     while (const std::optional<Trial> trial = receive_next_trial(lines, fd, stop)) {
@@ -106,8 +112,9 @@ RegisteredCase case_with_trial_overrides(RegisteredCase one, const Trial& trial)
   return one;
 }
 
-int serve_trials(const RunOptions& options, const StopFd& stop, int number, int fd) {
-  return run_under_supervisor([&] { return run_trial_loop(options, stop, number, fd); });
+int serve_trials(const RunOptions& options, const StopFd& stop, int number, int fd,
+                 std::optional<HostClock::time_point> budget_end) {
+  return run_under_supervisor([&] { return run_trial_loop(options, stop, number, fd, budget_end); });
 }
 
 Worker::Worker(const RunOptions& options, const StopFd& stop, const LabContext::MakeHypervisor& make)
@@ -290,9 +297,13 @@ void Worker::save_and_shrink_schedule(const RegisteredCase& test_case, const Tri
                        {"reason", again.reason()}});
     return fails_in_same_way(again, first);
   };
-  const Schedule smallest = shrink_until(HostClock::now() + kMaxScheduleShrinkTime, schedule,
-                                         options.max_shrink_tries, fails_again);
+  const HostClock::time_point deadline = shrink_deadline(HostClock::now(), budget_end_);
+  const Schedule smallest = shrink_until(deadline, schedule, options.max_shrink_tries, fails_again);
   if (tries == 0 && (schedule.steps.empty() || options.max_shrink_tries == 0)) return;
+  if (smallest == schedule && HostClock::now() >= deadline) {
+    result.messages.push_back({"the faults were not shrunk, because the time for that is used up"});
+    return;
+  }
   // If no smaller schedule failed, rerun the original one to find out whether the failure reproduces at all.
   const bool repeatable = smallest != schedule || fails_again(schedule);
   if (!repeatable && !can_continue()) return;

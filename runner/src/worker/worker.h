@@ -17,7 +17,8 @@ namespace o2lab {
 
 /// The main function of a worker process. Runs the trials that arrive on `fd` (worker/json_lines.h) until the
 /// stream ends or `stop` is raised, and returns an exit code. `number` is the lab's number in the run.
-int serve_trials(const RunOptions& options, const StopFd& stop, int number, int fd);
+int serve_trials(const RunOptions& options, const StopFd& stop, int number, int fd,
+                 std::optional<HostClock::time_point> budget_end);
 
 /// Returns the case with the trial's overrides applied: Trial::kernel and Trial::boots.
 RegisteredCase case_with_trial_overrides(RegisteredCase one, const Trial& trial);
@@ -36,6 +37,8 @@ class Worker {
   void on_early_verdict(std::function<void(const CaseResult&)> send) {
     send_early_verdict_ = std::move(send);
   }
+  /// Sets the end of the run's time budget, which limits the time for shrinking.
+  void set_budget_end(std::optional<HostClock::time_point> end) { budget_end_ = end; }
   /// Records a failed GoogleTest expectation of the running case.
   void expectation_failed(const std::string& text, const char* file, int line);
 
@@ -75,7 +78,8 @@ class Worker {
   size_t first_event_position_ = 0;                 ///< position of the last attempt's first event
   HostLag clock_lag_;                               ///< of the last attempt
   bool was_host_at_fault_ = false;                  ///< in the last attempt
-  ClockSpeed next_clock_speed_;                     ///< the clock speed for the next attempt
+  std::optional<HostClock::time_point> budget_end_;
+  ClockSpeed next_clock_speed_;  ///< the clock speed for the next attempt
   std::function<void(const CaseResult&)> send_early_verdict_;
 };
 
