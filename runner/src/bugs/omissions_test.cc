@@ -5,6 +5,8 @@
 
 #include "judge/unchecked_metrics.h"
 #include "report/console_summary.h"
+#include "report/junit.h"
+#include "report/ktap.h"
 #include "report/markdown.h"
 #include "report/unchecked_text.h"
 
@@ -42,6 +44,8 @@ TEST(Omissions, ReportsSayWhatWasNotChecked) {
   EXPECT_EQ(unchecked_text(run.cases), text);
   EXPECT_THAT(markdown_summary(run), testing::HasSubstr("Not checked: " + text));
   EXPECT_THAT(console_summary(run, "/run", {}), testing::HasSubstr("\nunchecked 3 steps"));
+  EXPECT_THAT(results_as_ktap(run), testing::HasSubstr("\n# not checked: " + text + "\n"));
+  EXPECT_THAT(junit_xml(run, "/run"), testing::HasSubstr("name=\"unchecked\" value=\"" + text));
 }
 
 }  // namespace o2lab::omissions_test

@@ -50,6 +50,8 @@ class RunHistory {
   std::vector<StoredTimes> recent_times(const std::string& flavour, const std::string& topology);
   /// Returns the kernel of a run with its commit and patches; empty for a run that an older release stored.
   KernelInfo kernel_of_run(const std::string& id);
+  /// Returns unchecked_text() of these results. Older releases have stored nothing for it.
+  std::string unchecked_text_of(const std::vector<StoredCase>& cases);
   /// Deletes all but the results of the last `max_runs` runs of each case.
   void prune(int max_runs);
   /// Ids of the runs that match an SQLite GLOB pattern, oldest first.

@@ -4,8 +4,10 @@
 #include "base/parse_json.h"
 #include "base/valid_text.h"
 #include "judge/bug_effects.h"
+#include "judge/unchecked_metrics.h"
 #include "report/history.h"
 #include "report/outcome.h"
+#include "report/unchecked_text.h"
 
 namespace o2lab {
 
@@ -29,6 +31,11 @@ void RunHistory::add_details(int64_t case_id, const CaseResult& result, const Ru
   if (!result.retry_reasons.empty()) details["retry_reasons"] = result.retry_reasons;
   if (is_skipped_by_end_of_run(result, run)) details["cut_off"] = true;
   if (result.facts.contains(bug_effect::kAcceptedMetric)) details["accepted"] = true;
+  for (const char* key :
+       {unchecked_metric::kSteps, unchecked_metric::kDrawnOperations, unchecked_metric::kRemovedOperations,
+        unchecked_metric::kVolumes, unchecked_metric::kFixes})
+    if (const auto metric = result.facts.find(key); metric != result.facts.end() && metric->second > 0)
+      details["unchecked"][key] = metric->second;
   std::optional<Duration> cpu;
   if (const auto metric = result.facts.find("node_cpu_seconds"); metric != result.facts.end())
     cpu = Duration(static_cast<int64_t>(metric->second * 1e9));
@@ -56,6 +63,21 @@ void RunHistory::read_details(std::vector<StoredCase>& cases) {
     }
     found.run();
   }
+}
+
+std::string RunHistory::unchecked_text_of(const std::vector<StoredCase>& cases) {
+  if (!has_details()) return {};
+  std::vector<CaseResult> results;
+  Statement found = db_.prepare("SELECT json FROM details WHERE case_id = ?");
+  for (const StoredCase& one : cases) {
+    for (found.bind(one.id); found.step();) {
+      CaseResult& result = results.emplace_back();
+      result.name = one.name;
+      result.facts = parse_json(found.text(0)).value("unchecked", result.facts);
+    }
+    found.run();
+  }
+  return unchecked_text(results);
 }
 
 KernelInfo RunHistory::kernel_of_run(const std::string& id) {

@@ -10,6 +10,7 @@
 
 #include "base/error.h"
 #include "base/paths.h"
+#include "judge/unchecked_metrics.h"
 #include "report/example_run_for_test.h"
 #include "report/run_events.h"
 #include "report/write.h"
@@ -33,6 +34,23 @@ class HistoryTest : public testing::Test {
   fs::path dir_ = make_runtime_dir();
   fs::path file_ = dir_ / "sub" / "history.db";
 };
+
+TEST_F(HistoryTest, StoresWhatWasNotChecked) {
+  RunHistory history(file_);
+  RunResult partial = run(2);
+  partial.cases[0].facts = {{unchecked_metric::kSteps, 2}, {unchecked_metric::kDrawnOperations, 100}};
+  partial.cases[1].facts = {{unchecked_metric::kSteps, 1},
+                            {unchecked_metric::kDrawnOperations, 100},
+                            {unchecked_metric::kRemovedOperations, 50},
+                            {unchecked_metric::kVolumes, 2},
+                            {unchecked_metric::kFixes, 1}};
+  add(history, run(1));
+  add(history, partial);
+  EXPECT_EQ(history.unchecked_text_of(history.cases("*", run(1).id)), "");
+  EXPECT_EQ(
+      history.unchecked_text_of(history.cases("*", partial.id)),
+      "3 steps and 25.0 % of the random operations were omitted for known bugs; the kernel lacks 1 requested fix; fsck could not check 2 volumes");
+}
 
 TEST_F(HistoryTest, StoresARun) {
   RunHistory history(file_);

@@ -15,6 +15,7 @@
 #include "report/outcome.h"
 #include "report/summary_line.h"
 #include "report/text.h"
+#include "report/unchecked_text.h"
 #include "suite/test_result.h"
 
 namespace o2lab {
@@ -144,6 +145,7 @@ void add_suite(pugi::xml_node root, const Suite& group, const RunResult& run,
   add_property(properties, "accelerator", run.accel);
   if (run.shard.total > 1)
     add_property(properties, "shard", fmt::format("{} of {}", run.shard.index + 1, run.shard.total));
+  add_property(properties, "unchecked", unchecked_text(group.cases));
   std::map<std::string, int> repetitions;
   for (const CaseResult& c : group.cases)
     add_case(suite, group.name, c, ++repetitions[c.name], attachment_dir);

@@ -11,6 +11,7 @@
 #include "report/outcome.h"
 #include "report/setup_text.h"
 #include "report/text.h"
+#include "report/unchecked_text.h"
 
 namespace o2lab {
 namespace {
@@ -70,6 +71,8 @@ std::string results_as_ktap(const RunResult& run) {
     suites.push_back(std::move(*problems));
   std::string out = fmt::format("KTAP version 1\n1..{}\n", suites.size());
   add_diagnostics(out, "", run_setup_summary_text(describe_run_setup(run)));
+  if (const std::string unchecked = unchecked_text(run.cases); !unchecked.empty())
+    add_diagnostics(out, "", "not checked: " + unchecked);
   for (size_t i = 0; i < suites.size(); ++i) {
     const std::vector<CaseResult>& cases = suites[i].cases;
     out += fmt::format("  KTAP version 1\n  1..{}\n", cases.size());

@@ -44,6 +44,7 @@ echo changed >"$fake/A.Two"
 nightly 'an unchanged kernel has nothing new' 0 "$quiet"
 rm "$fake/A.Two"
 night 'a green night says what it has not checked' 0 '^main: not checked: 8 steps and 20.0 % of the random operations' A.{One,Two}=omits
+check 'so does its comparison with the history' grep -rq --include=morning.html 'Not checked:</b> 8 steps' "$nights"
 commit 'omit nothing' A.One= A.Two=
 
 rm -r "$nights"

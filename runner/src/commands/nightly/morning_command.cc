@@ -103,6 +103,7 @@ static int run_nightly_report_command(const NightlyReportOptions& options) {
                            history.kernel_reports_before(begin),
                            AcceptedCosts(default_run_options().repository), recorded_bug_rate);
   nightly.unfinished_run_ids = unfinished_nightly_run_ids(night, options);
+  nightly.unchecked = history.unchecked_text_of(tonight);
   const fs::path page =
       fs::absolute(options.page.empty() ? options.results / "morning.html" : fs::path(options.page));
   write_html_file(page, nightly_report_html(nightly, RunFileLinks(all, page)));

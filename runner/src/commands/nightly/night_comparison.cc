@@ -130,6 +130,7 @@ NightComparison compare_night_runs(const std::vector<NightRun>& runs, RunHistory
   adopt_kernel_names(out.earlier, out.tonight);
   out.report = build_nightly_report(latest, out.tonight, out.earlier, baseline.kernel_reports_before(before),
                                     AcceptedCosts(repository_root()), recorded_bug_rate);
+  out.report.unchecked = history.unchecked_text_of(out.tonight);
   if (&baseline != &history) std::ranges::for_each(out.report.cases, request_comparisons_with_base);
   for (NightlyCase& one : out.report.cases)
     for (FindingStanding& finding : one.findings) {

@@ -140,6 +140,7 @@ struct NightlyReport {
   std::vector<MissingCase> missing_configurations;
   /// IDs of the runs in `runs` or the results directory that did not finish
   std::vector<std::string> unfinished_run_ids;
+  std::string unchecked;  ///< see unchecked_text()
   std::vector<const NightlyCase*> cases_with_status(CaseStatus status) const;
   bool has_anything_new() const;
 };

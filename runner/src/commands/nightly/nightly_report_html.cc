@@ -271,6 +271,7 @@ std::string header_html(const NightlyReport& nightly) {
   }
   for (const std::string& id : nightly.unfinished_run_ids)
     out += fmt::format("<p>Run {} did not finish.</p>", escape_html(id));
+  if (!nightly.unchecked.empty()) out += "<p><b>Not checked:</b> " + escape_html(nightly.unchecked) + "</p>";
   const OverallDurationChange& overall = nightly.duration_changes.overall;
   if (overall.compared_case_count > 1)
     out += fmt::format("<p class=\"soft\">The median case took {:.2f} times as long as before: {}</p>",

@@ -57,6 +57,17 @@ TEST(NightlyReportHtml, HeadlineCountsNewErrorsOfACaseThatAlreadyFailed) {
   EXPECT_EQ(nightly_report_headline(history.build_report()), "1 case lost its verdict; 1 still failing");
 }
 
+TEST(NightlyReportHtml, EveryFormatSaysWhatWasNotChecked) {
+  NightlyReport nightly = NightlyHistory().add_verdicts("A.a", "ppp").build_report();
+  EXPECT_THAT(nightly_report_text(nightly) + nightly_report_mail(nightly, "") + html_of(nightly),
+              Not(HasSubstr("ot checked")));
+  nightly.unchecked = "3 steps";
+  EXPECT_THAT(nightly_report_text(nightly), HasSubstr("not checked   3 steps\n"));
+  EXPECT_THAT(nightly_report_mail(nightly, ""), testing::ContainsRegex("Not.checked:.3.steps"));
+  EXPECT_THAT(html_of(nightly), HasSubstr("<b>Not checked:</b> 3 steps"));
+  EXPECT_EQ(nightly_report_json(nightly).at("unchecked"), "3 steps");
+}
+
 TEST(NightlyReportHtml, MostUrgentFirst) {
   const std::string page = html_of(report_with_everything());
   size_t last = 0;

@@ -122,6 +122,7 @@ ordered_json nightly_report_json(const NightlyReport& nightly) {
           {"ran", nightly.cases.size()},
           {"cases", std::move(cases)},
           {"retried", std::move(retried)},
+          {"unchecked", nightly.unchecked},
           {"times",
            {{"looked_at", nightly.duration_changes.compared},
             {"too_few", nightly.duration_changes.num_with_too_few_samples},

@@ -139,6 +139,7 @@ std::string nightly_report_text(const NightlyReport& nightly) {
                        nightly.missing_cases[i].last_run_id);
   if (nightly.missing_cases.size() > shown)
     out += fmt::format("{:<14}and {} more\n", "", nightly.missing_cases.size() - shown);
+  if (!nightly.unchecked.empty()) out += fmt::format("{:<14}{}\n", "not checked", nightly.unchecked);
   return to_valid_utf8(out);
 }
 
@@ -190,7 +191,8 @@ std::string nightly_report_paragraph(const NightlyReport& nightly) {
 }
 
 std::string nightly_report_mail(const NightlyReport& nightly, const std::string& page) {
-  return wrap_words(nightly_report_paragraph(nightly) + " Page: " + page, 78);
+  const std::string unchecked = nightly.unchecked.empty() ? "" : " Not checked: " + nightly.unchecked + ".";
+  return wrap_words(nightly_report_paragraph(nightly) + unchecked + " Page: " + page, 78);
 }
 
 std::string wrap_words(const std::string& text, size_t columns) {
