@@ -15,6 +15,7 @@
 #include "commands/nightly/night_matrix.h"
 #include "commands/nightly/retry_history.h"
 #include "commands/nightly/row_additions.h"
+#include "commands/nightly/tested_tree.h"
 #include "kernel/source_commit.h"
 #include "report/json.h"
 #include "stats/moved_finding.h"
@@ -30,15 +31,15 @@ using ArgumentsForRow = std::function<std::vector<std::string>(const Configurati
 std::string command_for_source(const Night& night, Configuration row, const std::string& commit,
                                const ArgumentsForRow& arguments_for) {
   std::string out;
-  const nlohmann::json source = try_parse_json(read_file_or_empty(night.dir_of(row) / "source.json"));
+  const std::string package = text_in_source_record(night, row, "package_version");
   if (!commit.empty() && !commit.ends_with(kDirtySuffix)) {
     const std::string copy = fmt::format("linux-{:.12}", commit);
     out = fmt::format("git -C {} archive --prefix={}/ {:.12} | tar x && ",
                       shell_line({contains(row.kernel(), "/") ? row.kernel() : row.source()}), copy, commit);
     row = row_for_tree(row, "./" + copy);
   } else if (std::string& name = row.variables["KERNEL_SRC"];
-             name.ends_with("@latest") && source.contains("package_version")) {
-    name = name.substr(0, name.rfind('@') + 1) + source.value("package_version", "");
+             name.ends_with("@latest") && !package.empty()) {
+    name = name.substr(0, name.rfind('@') + 1) + package;
   }
   std::vector<std::string> arguments = arguments_for(row);
   if (const auto option = std::ranges::find(arguments, "--kernel"); arguments.end() - option > 1)
@@ -47,11 +48,6 @@ std::string command_for_source(const Night& night, Configuration row, const std:
     if (row.variables.contains(name) && !value.empty())
       out += fmt::format("{}={} ", name, shell_line({value}));
   return out + invoked_program_name() + " " + shell_line(arguments);
-}
-
-std::string text_in_source_record(const Night& night, const Configuration& row, const char* key) {
-  const nlohmann::json source = try_parse_json(read_file_or_empty(night.dir_of(row) / "source.json"));
-  return source.is_object() ? source.value(key, "") : "";
 }
 
 bool have_added_fixes_changed(const Night& night, const Configuration& row) {

@@ -33,13 +33,17 @@ bool is_built_from_source_of_row(Configuration row) {
 }
 
 std::string commit_of_row(const Night& night, const Configuration& row) {
-  const nlohmann::json source = try_parse_json(read_file_or_empty(night.dir_of(row) / "source.json"));
-  if (source.is_object()) return source.value("commit", "");
+  if (fs::exists(night.dir_of(row) / "source.json")) return text_in_source_record(night, row, "commit");
   const std::vector<std::string> error = lines_of_file(night.dir_of(row) / "compile-error");
   return error.size() > 1 ? error[1] : "";
 }
 
 }  // namespace
+
+std::string text_in_source_record(const Night& night, const Configuration& row, const char* key) {
+  const nlohmann::json source = try_parse_json(read_file_or_empty(night.dir_of(row) / "source.json"));
+  return source.is_object() ? source.value(key, "") : "";
+}
 
 void record_requested_branch(const Night& night) {
   const std::string& git = night.options.git;

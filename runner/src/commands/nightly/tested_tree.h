@@ -16,6 +16,9 @@ std::string untested_branch_of(const Night& night);
 /// Returns a warning for each option or variable of the row that has no effect on its kernel.
 std::vector<std::string> unused_request_warnings_of(const Night& night, const Configuration& row);
 
+/// Returns a field of the source.json that the build of the row has written; empty if there is none.
+std::string text_in_source_record(const Night& night, const Configuration& row, const char* key);
+
 /// Returns the tree and the commit of the main configuration, such as "linux#next 0123456789ab". A kernel
 /// without a tree has its name and version.
 std::string tested_tree_text(const Night& night);
