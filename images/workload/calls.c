@@ -27,7 +27,22 @@ struct open_file call_files[CALL_FILE_COUNT] = {{.fd = -1}, {.fd = -1}, {.fd = -
 const char* call_mount_point;
 unsigned char* call_buffer;
 
-static int64_t values[VALUE_CAPACITY];
+/* The values of FuzzCall::Stage. */
+enum stage { STAGE_WHOLE, STAGE_START, STAGE_PEEK, STAGE_JOIN };
+
+/* A line may begin with "@" and these four numbers. */
+struct prefix {
+  int directory;
+  int enters; /* the call needs the working directory */
+  int stage;
+  int ticket;
+};
+
+static struct {
+  int64_t error, started;
+  int64_t values[VALUE_CAPACITY];
+} outcome;
+static int64_t* const values = outcome.values;
 static size_t used_values;
 static size_t runs_position;
 static int runs_truncated;
@@ -130,7 +145,47 @@ static const struct call_row* find_call(const char* name) {
   die_usage("calls: no such call: %s", name);
 }
 
+/* Returns the rest of the line. */
+static char* parse_prefix(char* line, struct prefix* prefix) {
+  *prefix = (struct prefix){.enters = 1};
+  if (line[0] != '@') {
+    return line;
+  }
+  int length = 0;
+  if (sscanf(line, "@%d %d %d %d %n", &prefix->directory, &prefix->enters, &prefix->stage, &prefix->ticket,
+             &length) != 4 ||
+      (unsigned)prefix->directory >= CALL_MAX_DIRECTORIES || (unsigned)prefix->stage > STAGE_JOIN ||
+      (unsigned)prefix->ticket >= CALL_MAX_TICKETS) {
+    die_usage("calls: %s: a directory, stage or ticket is out of range", line);
+  }
+  return line + length;
+}
+
+static void run_call(const struct call_row* row, const struct call* call, const struct prefix* prefix) {
+  /* File times come from the coarse clock, so a time that this call sets is not before `started`. */
+  struct timespec started;
+  clock_gettime(CLOCK_REALTIME_COARSE, &started);
+  outcome.started = nanoseconds_of(started);
+  outcome.error = (prefix->enters && enter_selected_directory() != 0) || row->run(call) < 0 ? errno : 0;
+}
+
+static void start_call(const struct call_row* row, const struct call* call, const struct prefix* prefix) {
+  const int result_fd = fork_waiter(prefix->ticket);
+  if (result_fd >= 0) {
+    run_call(row, call, prefix);
+    const ssize_t size = (char*)(values + used_values) - (char*)&outcome;
+    _exit(write(result_fd, &outcome, (size_t)size) == size ? 0 : 1);
+  }
+  /* The child may change the flags of the shared descriptor, and ends the shared listing. */
+  call_files[call->file].flags = -1;
+  if (strcmp(row->name, "list") == 0) {
+    close_listing();
+  }
+}
+
 static void execute_line(char* line) {
+  struct prefix prefix;
+  line = parse_prefix(line, &prefix);
   char* rest = strchr(line, ' ');
   if (rest == NULL) {
     die_usage("calls: %s: expected a name and six numbers", line);
@@ -145,14 +200,21 @@ static void execute_line(char* line) {
       (uint64_t)numbers[3] > CALL_BUFFER_BYTES) {
     die_usage("calls: %s: a file, offset or length is out of range", line);
   }
-  const struct call call = {(int)numbers[0], (int)numbers[1], numbers[2], numbers[3],
-                            numbers[4],      numbers[5],      rest + strspn(rest, " ")};
-  /* File times come from the coarse clock, so a time that this call sets is not before `started`. */
-  struct timespec started;
-  clock_gettime(CLOCK_REALTIME_COARSE, &started);
+  const struct call call = {(int)numbers[0], (int)numbers[1],         numbers[2], numbers[3], numbers[4],
+                            numbers[5],      rest + strspn(rest, " ")};
+  select_directory(prefix.directory);
   used_values = 0;
-  const int error = row->run(&call) < 0 ? errno : 0;
-  printf("%d %lld", error, (long long)nanoseconds_of(started));
+  outcome.error = outcome.started = 0;
+  if (prefix.stage == STAGE_WHOLE) {
+    run_call(row, &call, &prefix);
+  } else if (prefix.stage == STAGE_START) {
+    start_call(row, &call, &prefix);
+  } else if (prefix.stage == STAGE_PEEK) {
+    outcome.error = has_waiter_returned(prefix.ticket) ? 0 : EAGAIN;
+  } else {
+    used_values = join_waiter(prefix.ticket, &outcome, sizeof(outcome)) / sizeof(values[0]) - 2;
+  }
+  printf("%lld %lld", (long long)outcome.error, (long long)outcome.started);
   for (size_t i = 0; i < used_values; i++) {
     printf(i % VALUES_PER_LINE == VALUES_PER_LINE - 1 ? " \\\n%lld" : " %lld", (long long)values[i]);
   }

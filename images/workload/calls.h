@@ -13,6 +13,9 @@
 #define CALL_MAP_BYTES (32 << 20)
 /* Reads and listings report at most this many numbers. */
 #define CALL_MAX_VALUES 16000
+#define CALL_MAX_DIRECTORIES 256
+#define CALL_MAX_TICKETS 1024
+#define CALL_PATH_BYTES 4096
 
 /* One line of input. runner/src/fuzz/operation.cc names the four numbers for each call. */
 struct call {
@@ -46,6 +49,7 @@ extern const struct call_row volume_calls[];
 
 extern const char* const call_file_names[CALL_FILE_COUNT];
 extern struct open_file call_files[CALL_FILE_COUNT];
+extern int call_listing_fd;
 extern const char* call_mount_point;
 /* CALL_BUFFER_BYTES, aligned for direct I/O. */
 extern unsigned char* call_buffer;
@@ -72,3 +76,28 @@ void forget_handles(void);
 int set_inode_flag(int fd, int flag, int on);
 /* Runs one IORING_OP_READ or IORING_OP_WRITE with call_buffer and waits for it. */
 int64_t run_uring_request(int opcode, int fd, int64_t offset, int64_t length);
+
+/* calls_directories.c. Directory 0 is call_program_dir, and the others are its subdirectories. */
+extern int call_directory;
+extern char call_program_dir[CALL_PATH_BYTES];
+/* Makes call_files and call_listing_fd those of the directory. This makes no system call. */
+void select_directory(int number);
+/* Changes the working directory, for which the kernel takes the directory's cluster lock. */
+int enter_selected_directory(void);
+int open_selected_directory(int creates);
+/* Closes everything on the volume. */
+int leave_all_directories(void);
+/* Opens the file whose fsync() commits the journal of this node. */
+int open_commit_file(int64_t node);
+/* Writes the dirty pages of a file, and none of its metadata. */
+int write_back_pages(int fd);
+int64_t commit_journal(const struct call* call);
+
+/* calls_waiters.c. fork_waiter() returns -1 in the parent, and the descriptor for the result in the child. */
+int fork_waiter(int ticket);
+int is_waiting_call(void);
+int has_waiter_returned(int ticket);
+/* Waits for the child, and returns the number of bytes that it has written. */
+size_t join_waiter(int ticket, void* result, size_t capacity);
+/* Reports the number of calls that are still waiting. */
+int64_t count_waiters(const struct call* call);

@@ -50,9 +50,12 @@ static int64_t open_file(const struct call* call) {
   return call_files[call->file].fd = open(call_file_names[call->file], O_RDWR | O_CREAT, 0644);
 }
 
+/* With `argument`, first writes the dirty pages, which a later commit could not find. */
 static int64_t close_file(const struct call* call) {
+  const int fd = call_files[call->file].fd;
+  const int result = call->argument != 0 && fd >= 0 ? write_back_pages(fd) : 0;
   close_call_file(call->file);
-  return 0;
+  return result;
 }
 
 static int64_t open_truncate(const struct call* call) {
@@ -149,12 +152,12 @@ static int64_t set_journal_data(const struct call* call) {
 
 static int64_t try_flock(const struct call* call) {
   const int type = call->argument == 0 ? LOCK_UN : call->argument == 1 ? LOCK_SH : LOCK_EX;
-  return flock(call_files[call->file].fd, type | LOCK_NB);
+  return flock(call_files[call->file].fd, type | (is_waiting_call() ? 0 : LOCK_NB));
 }
 
 static int64_t try_fcntl_lock(const struct call* call) {
   struct flock lock = {.l_type = call->argument == 0 ? F_UNLCK : call->argument == 1 ? F_RDLCK : F_WRLCK};
-  return fcntl(call_files[call->file].fd, F_OFD_SETLK, &lock);
+  return fcntl(call_files[call->file].fd, is_waiting_call() ? F_OFD_SETLKW : F_OFD_SETLK, &lock);
 }
 
 /* Writes the dirty pages of a file and drops its pages, so that the next read comes from the disk. */
@@ -166,8 +169,7 @@ static int64_t evict(const struct call* call) {
   if (fd < 0) {
     return -1;
   }
-  const int result = sync_file_range(
-      fd, 0, 0, SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER);
+  const int result = write_back_pages(fd);
   posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
   return close_and_return(fd, result);
 }

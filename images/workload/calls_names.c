@@ -15,7 +15,7 @@
 #define SYMLINK_NAME "symlink"
 
 static const char* const dir_names[CALL_DIR_COUNT] = {"x", "y", "x/x", "y/x", "x/x/x", "s/x"};
-static int listing_fd = -1;
+int call_listing_fd = -1;
 
 static const char* dir_name(int64_t index) {
   return dir_names[(uint64_t)index % CALL_DIR_COUNT];
@@ -110,20 +110,20 @@ static int64_t remove_entry(const struct call* call) {
 }
 
 void close_listing(void) {
-  if (listing_fd >= 0) {
-    close_and_return(listing_fd, 0);
+  if (call_listing_fd >= 0) {
+    close_and_return(call_listing_fd, 0);
   }
-  listing_fd = -1;
+  call_listing_fd = -1;
 }
 
 /* Continues the listing with one getdents64() of `length` bytes. With `argument` 1 it reads to the end, and
  * with 2 it also looks up each name. Reports each index, -2 for a bad name, and -1 at the end. */
 static int64_t list_entries(const struct call* call) {
-  if (listing_fd < 0 && (listing_fd = open("e", O_RDONLY | O_DIRECTORY)) < 0) {
+  if (call_listing_fd < 0 && (call_listing_fd = open("e", O_RDONLY | O_DIRECTORY)) < 0) {
     return -1;
   }
   do {
-    const ssize_t size = getdents64(listing_fd, call_buffer, (size_t)call->length);
+    const ssize_t size = getdents64(call_listing_fd, call_buffer, (size_t)call->length);
     if (size <= 0) {
       close_listing();
       add_value(-1);

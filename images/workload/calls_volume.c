@@ -16,11 +16,10 @@
 
 #include "calls.h"
 
-enum { BEGIN_CREATE = 1, BEGIN_SUBDIR = 2, BEGIN_ENTRIES = 4, BEGIN_FORGET = 8 };
+enum { BEGIN_CREATE = 1, BEGIN_SUBDIR = 2, BEGIN_ENTRIES = 4, BEGIN_FORGET = 8, BEGIN_COMMITS = 16 };
 
 static pthread_t disturber;
 static atomic_int disturbing;
-static char program_dir[4096];
 static int counted_type;
 static unsigned counted_id;
 static double counted_inodes;
@@ -72,11 +71,7 @@ static int64_t end_disturber(const struct call* call) {
 
 static int leave_volume(void) {
   stop_disturber();
-  for (int file = 0; file < CALL_FILE_COUNT; file++) {
-    close_call_file(file);
-  }
-  close_listing();
-  return chdir("/");
+  return leave_all_directories();
 }
 
 static int remove_path(const char* path, const struct stat* status, int type, struct FTW* position) {
@@ -96,15 +91,17 @@ static int remove_tree(const char* path) {
   return nftw(path, remove_path, 16, FTW_DEPTH | FTW_PHYS);
 }
 
-/* Enters the directory of program number `offset`. Reports the UID and the GID that new files get. */
+/* Enters the selected directory of program number `offset`. Reports the UID and the GID that new files get.
+ * `byte` is the number of the node. */
 static int64_t begin_program(const struct call* call) {
   add_value(geteuid());
   add_value(getegid());
   if ((call->argument & BEGIN_FORGET) != 0) {
     forget_handles();
   }
-  snprintf(program_dir, sizeof(program_dir), "%s/p%lld", call_mount_point, (long long)call->offset);
-  if (((call->argument & BEGIN_CREATE) != 0 && mkdir(program_dir, 0755) != 0) || chdir(program_dir) != 0 ||
+  snprintf(call_program_dir, sizeof(call_program_dir), "%s/p%lld", call_mount_point, (long long)call->offset);
+  if (open_selected_directory((call->argument & BEGIN_CREATE) != 0) < 0 ||
+      ((call->argument & BEGIN_COMMITS) != 0 && open_commit_file(call->byte) < 0) ||
       ((call->argument & BEGIN_SUBDIR) != 0 && mkdir("s", 0755) != 0)) {
     return -1;
   }
@@ -124,18 +121,18 @@ static int64_t end_program(const struct call* call) {
   if (call->argument != 0) {
     add_value(volume.f_blocks == 0 ? 0 : (int64_t)(100 * volume.f_bfree / volume.f_blocks));
   }
-  return call->argument == 2 ? remove_tree(program_dir) : 0;
+  return call->argument == 2 ? remove_tree(call_program_dir) : 0;
 }
 
 /* The text is "TYPE DEVICE OPTIONS". mount(2) is called directly, because a mount helper would start a
- * heartbeat on the volume. */
+ * heartbeat on the volume. It takes noatime only as a flag, so `argument` stands for that option. */
 static int64_t mount_volume(const struct call* call) {
   char type[16], device[64], options[512] = "";
   if (sscanf(call->text, "%15s %63s %511s", type, device, options) < 2) {
     errno = EINVAL;
     return -1;
   }
-  return syscall(SYS_mount, device, call_mount_point, type, 0, options);
+  return syscall(SYS_mount, device, call_mount_point, type, call->argument != 0 ? MS_NOATIME : 0, options);
 }
 
 static int64_t unmount_volume(const struct call* call) {
@@ -225,6 +222,8 @@ const struct call_row volume_calls[] = {{"begin", begin_program},
                                         {"mount", mount_volume},
                                         {"umount", unmount_volume},
                                         {"syncfs", sync_volume},
+                                        {"commit", commit_journal},
+                                        {"count-waiters", count_waiters},
                                         {"drop-caches", drop_caches},
                                         {"mark", print_mark},
                                         {"fill", fill_volume},

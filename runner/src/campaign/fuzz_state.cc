@@ -10,7 +10,7 @@
 namespace o2lab {
 
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(FuzzSettings, file_system, kernel, reference, seed, seconds,
-                                                shard_index, shard_count, nodes, is_strict)
+                                                shard_index, shard_count, nodes, is_strict, has_failovers)
 
 namespace {
 
@@ -24,6 +24,9 @@ constexpr int64_t kVolumesPerJob = 1000;
 FuzzJob FuzzState::next_job(const std::vector<KnownFuzzBug>& known, double seconds) {
   const int64_t first = (job_count++ * settings.shard_count + settings.shard_index) * kVolumesPerJob;
   FuzzJob job{settings.file_system, settings.seed, first, first + kVolumesPerJob, seconds, known};
+  job.nodes = settings.nodes;
+  job.has_failovers = settings.has_failovers;
+  job.failover_lead = counters.failover_lead();
   job.known.insert(job.known.end(), learned.begin(), learned.end());
   if (!suspects.empty()) {
     job.suspects.push_back(suspects.front());

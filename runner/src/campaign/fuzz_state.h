@@ -3,6 +3,7 @@
 #pragma once
 
 #include "campaign/bug_folder.h"
+#include "fuzz/failover_generator.h"
 
 namespace o2lab {
 
@@ -13,8 +14,11 @@ struct FuzzSettings {
   uint64_t seed = 0;
   double seconds = 0;
   int shard_index = 0, shard_count = 1;
-  int nodes = 2;           ///< of each lab
+  int nodes = 2;           ///< of a volume that several nodes mount
   bool is_strict = false;  ///< --known-bugs strict
+  bool has_failovers = false;
+
+  int lab_nodes() const { return has_failovers ? std::max(nodes, kMinFailoverNodes) : nodes; }
 };
 
 struct FuzzState {

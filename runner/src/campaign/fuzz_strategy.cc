@@ -60,7 +60,7 @@ FuzzStrategy::FuzzStrategy(const RunOptions& run, FuzzState state, Options optio
     : run_(run),
       state_(std::move(state)),
       options_(std::move(options)),
-      case_suffix_(register_fuzz_cases(state_.settings.file_system, state_.settings.nodes)) {}
+      case_suffix_(register_fuzz_cases(state_.settings.file_system, state_.settings.lab_nodes())) {}
 
 void FuzzStrategy::on_start(WorkerPool& pool) {
   print_first_lines(pool, run_, {{.test = kFuzzSearchCase + case_suffix_}}, options_.out);
@@ -219,6 +219,11 @@ std::string FuzzStrategy::counters_text() const {
       "faults    {} kills, {} power cuts, {} held writes, {} programs with a disturber, {} with read errors\n",
       count_of(Op::kill), count_of(Op::power_cut), count_of(Op::held_write), count_of(Op::disturb),
       count_of(Op::fail_reads));
+  if (counters.failovers > 0)
+    out += fmt::format("failover  {} in {:.0f} % of the search; {} calls waited for a replay\n",
+                       format_count_with_noun(counters.failovers, "program"),
+                       100 * counters.failover_seconds / std::max(1.0, counters.search_seconds),
+                       count_of(Op::count_waiters));
   std::vector<std::string> known;
   for (const auto& [bug, count] : counters.hits)
     if (std::ranges::count(options_.known, bug, &KnownFuzzBug::bug) > 0)

@@ -29,7 +29,11 @@ void search_case(Lab& lab) {
   // Kernel reports become findings of the job.
   lab.record().tolerate_reports("");
   LabFuzzTarget target(lab);
-  run_fuzz_job(target, job, {.nodes = lab.cluster().size(), .on_progress = on_progress});
+  const int size = lab.cluster().size();
+  run_fuzz_job(target, job,
+               {.nodes = job.nodes > 0 ? job.nodes : size,
+                .failover_nodes = job.has_failovers ? size : 0,
+                .on_progress = on_progress});
   write_file(file, json_text(nlohmann::json{{"job", job}, {"finished", true}}));
 }
 

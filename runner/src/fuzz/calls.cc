@@ -5,6 +5,8 @@
 #include <charconv>
 
 #include "base/error.h"
+#include "fuzz/call_order.h"
+#include "fuzz/failover_calls.h"
 
 namespace o2lab {
 
@@ -14,42 +16,6 @@ using namespace op_trait;
 
 bool is_aio(Op kind) {
   return kind == Op::aio_write || kind == Op::held_write;
-}
-
-bool changes_entry(Op kind) {
-  return kind == Op::add_entry || kind == Op::remove_entry;
-}
-
-unsigned files_of(const FuzzOperation& one) {
-  return (one.has(kNamesFile) ? 1U << one.file : 0) | (one.has(kHasSource) ? 1U << one.source : 0);
-}
-
-/// Returns whether two calls on the same file leave the same state in either order and at the same time.
-bool commute_on_one_file(const FuzzOperation& a, const FuzzOperation& b) {
-  const auto either = [&](Op kind) { return a.kind == kind || b.kind == kind; };
-  const auto sets_attribute = [](Op kind) { return kind >= Op::chmod && kind <= Op::remove_xattr; };
-  if (either(Op::dedupe) || either(Op::set_mtime)) return false;
-  if (sets_attribute(a.kind) && sets_attribute(b.kind))
-    return a.kind == Op::set_xattr && b.kind == Op::set_xattr && a.offset != b.offset;
-  if (a.has(kKeepsData) || b.has(kKeepsData)) return true;
-  if (a.kind == Op::append && b.kind == Op::append)
-    return a.byte == b.byte && a.pieces * b.pieces == 1 && a.argument + b.argument == 0;
-  if (!a.has(kRange) || !b.has(kRange) || a.has(kHasSource) || b.has(kHasSource)) return false;
-  if (a.has(kReads) || b.has(kReads)) return a.has(kReads) && b.has(kReads);
-  if (either(Op::mmap_write) && (a.has(kDirect) || b.has(kDirect))) return false;
-  // Linux does not keep a page coherent with a concurrent direct write to another part of it.
-  const int64_t unit = a.has(kDirect) == b.has(kDirect) ? 1 : kPageBytes;
-  return (a.offset + a.length + unit - 1) / unit <= b.offset / unit ||
-         (b.offset + b.length + unit - 1) / unit <= a.offset / unit;
-}
-
-std::vector<FuzzOperation> unroll(FuzzOperation operation) {
-  std::vector<FuzzOperation> out;
-  operation.concurrent = false;
-  for (int64_t left = std::exchange(operation.count, 1); left > 0;
-       --left, operation.offset += operation.stride)
-    out.push_back(operation);
-  return out;
 }
 
 class Expander {
@@ -105,16 +71,7 @@ class Expander {
   void enter_directory(int node) { emit({.node = node, .kind = Op::begin, .offset = directory_}); }
 
   bool commute(const FuzzOperation& a, const FuzzOperation& b) const {
-    // If two nodes add or remove the same entry, exactly one must succeed. The model accepts either.
-    if (changes_entry(a.kind) && changes_entry(b.kind)) return a.kind == b.kind || a.offset != b.offset;
-    if (a.only_inspects() && b.only_inspects()) return true;
-    if (!a.has(kUsesDescriptor) || !b.has(kUsesDescriptor)) return false;
-    // A sync promises nothing about a write that has not completed.
-    if (crashes() && (a.kind == Op::fsync || b.kind == Op::fsync)) return false;
-    if (!uses(Op::link, Op::rename) && (files_of(a) & files_of(b)) == 0) return true;
-    // The order decides which of the appended ranges a later sync of one node covers.
-    if (crashes() && a.kind == Op::append && b.kind == Op::append) return false;
-    return commute_on_one_file(a, b);
+    return calls_commute(a, b, {.has_links = uses(Op::link, Op::rename), .crashes = crashes()});
   }
 
   void open_files(const FuzzOperation& operation, int group) {
@@ -267,13 +224,23 @@ class Expander {
 
 std::vector<FuzzCall> expand_program(const std::vector<FuzzOperation>& operations, const FuzzVolume& volume,
                                      int64_t directory) {
+  if (std::ranges::any_of(operations, &FuzzOperation::needs_failover_program))
+    return expand_failover_program(operations, volume, directory);
   return Expander(operations, volume, directory).expand();
 }
 
 std::string executor_line(const FuzzCall& call) {
   const FuzzOperation& one = call.operation;
-  return fmt::format("{} {} {} {} {} {} {} {}\n", info_of(one.kind).name, one.file, one.source, one.offset,
-                     one.length, one.argument, one.byte,
+  // Entering a directory takes its cluster lock, which would make another node give up its changes.
+  const bool has_own_place = one.kind == Op::commit || one.kind == Op::count_waiters;
+  const bool enters = !has_own_place && one.kind != Op::begin && one.kind != Op::close &&
+                      (!uses_only_descriptors(one) || one.kind == Op::move_extents);
+  const std::string prefix =
+      one.directory != 0 || call.stage != FuzzCall::Stage::whole || has_own_place
+          ? fmt::format("@{} {:d} {} {} ", one.directory, enters, static_cast<int>(call.stage), call.ticket)
+          : "";
+  return fmt::format("{}{} {} {} {} {} {} {} {}\n", prefix, info_of(one.kind).name, one.file, one.source,
+                     one.offset, one.length, one.argument, one.byte,
                      one.pieces > 1 ? std::to_string(one.pieces) : call.text);
 }
 
@@ -281,7 +248,7 @@ std::span<const FuzzCall> first_batch(std::span<const FuzzCall> calls) {
   const auto involves_lab = [](const FuzzCall& call) {
     const Op kind = call.operation.kind;
     return kind == Op::held_write || (kind >= Op::fail_reads && kind <= Op::kill) || kind == Op::mount ||
-           kind == Op::umount;
+           kind == Op::umount || (kind >= Op::slow_disks && kind <= Op::lose_changes);
   };
   const FuzzCall& first = calls.front();
   size_t size = 1;

@@ -16,6 +16,10 @@ struct FuzzCall {
   /// Adjacent calls with the same group other than 0 run at the same time, each node's in order.
   int group = 0;
   std::string text = {};  ///< the text argument of mount, mark and quota
+  /// A call that waits across a death is started, may be asked whether it has returned, and is joined. The
+  /// result of a peek is EAGAIN or success.
+  enum class Stage { whole, start, peek, join } stage = Stage::whole;
+  int ticket = 0;  ///< connects the stages of a call
 };
 
 struct FuzzCallResult {

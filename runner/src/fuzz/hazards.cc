@@ -76,7 +76,8 @@ void FuzzHazards::change_names(const FuzzOperation& one) {
     if (one.kind == Op::remount) return node == one.node || one.argument != 0;
     if (one.kind == Op::unlink || one.kind == Op::rename)
       return one.argument == 0 && (name == one.file || (one.has(kHasSource) && name == one.source));
-    return one.kind == Op::power_cut || one.kind == Op::kill;
+    // In a failover program, the survivors may keep their files open.
+    return one.kind == Op::power_cut || (one.kind == Op::kill && (one.argument == 0 || node == one.node));
   });
 }
 
@@ -190,7 +191,7 @@ std::vector<std::string> FuzzHazards::conditions_of(const FuzzOperation& one,
   const bool sets_xattr = one.kind == Op::set_xattr;
   const auto next_xattr = file.xattrs.lower_bound(one.offset);
   const std::pair<const char*, bool> all[] = {
-      {"concurrent", one.concurrent || follows_concurrent_},
+      {"concurrent", one.concurrent || follows_concurrent_ || one.wait != FuzzWait::none},
       {"creates", one.has(kUsesDescriptor) && (!found || (copies_range(one) && !found_source))},
       {"crosses-eof", (one.has(kWrites) || one.kind == Op::preallocate) &&
                           (appends(one) || last_start_of(one) + one.length > file.min_size())},

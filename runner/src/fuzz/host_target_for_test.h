@@ -69,15 +69,18 @@ class HostFuzzTarget : public FuzzTarget {
       // These calls would affect the whole host.
       const bool is_skipped = one.kind == Op::syncfs || one.kind == Op::drop_caches || one.kind == Op::fill ||
                               (one.kind >= Op::fail_reads && one.kind <= Op::kill) || one.kind == Op::mount ||
-                              one.kind == Op::umount;
-      results.push_back(is_skipped ? FuzzCallResult() : exchange_with_owner_access(call));
+                              one.kind == Op::umount ||
+                              (one.kind >= Op::slow_disks && one.kind <= Op::lose_changes);
+      results.push_back(is_skipped || is_doomed(calls.subspan(&call - calls.data()))
+                            ? FuzzCallResult()
+                            : exchange_with_owner_access(call));
       // The following calls would run in the root directory.
       if (one.kind == Op::begin && results.back().error != 0)
         fail(ErrorKind::infra, "cannot create a directory in {}", root_.path().native());
       if (one.kind == Op::end && one.argument != 0) results.back().values = {has_space ? 100 : 0};
       // ext4 returns ENOMEM for a stale handle while any process creates a file with that inode number.
       if (one.kind == Op::open_handle && results.back().error == ENOMEM) results.back().error = ESTALE;
-      if (tamper) tamper(one, results.back());
+      if (tamper && call.stage != FuzzCall::Stage::start) tamper(one, results.back());
     }
     return {};
   }
@@ -121,15 +124,25 @@ class HostFuzzTarget : public FuzzTarget {
     UniqueFd socket;
   };
 
+  /// Returns whether the first call starts a process that would outlive its node, and keep the node's locks.
+  static bool is_doomed(std::span<const FuzzCall> calls) {
+    if (calls.front().stage != FuzzCall::Stage::start) return false;
+    const auto end = std::ranges::find_if(calls, [&](const FuzzCall& call) {
+      return call.operation.node == calls.front().operation.node &&
+             (call.operation.kind == Op::kill || call.stage == FuzzCall::Stage::join);
+    });
+    return end->operation.kind == Op::kill;
+  }
+
   /// The model assumes that the owner may always open a file, which holds only for root. So the owner keeps
   /// read and write permission, and two execute bits, which no program sets, record what was taken away.
   FuzzCallResult exchange_with_owner_access(FuzzCall call) {
-    if (::geteuid() == 0) return exchange(call);
+    if (::geteuid() == 0 || call.stage == FuzzCall::Stage::peek) return exchange(call);
     const Op kind = call.operation.kind;
     if (int64_t& mode = call.operation.argument; kind == Op::chmod)
       mode |= 0600 | ((mode & 0400) == 0 ? 0100 : 0) | ((mode & 0200) == 0 ? 0010 : 0);
     FuzzCallResult result = exchange(call);
-    if ((kind == Op::stat || kind == Op::check) && result.error == 0) {
+    if ((kind == Op::stat || kind == Op::check) && result.error == 0 && !result.values.empty()) {
       int64_t& mode = result.values.at(2);
       mode &= ~(((mode & 0100) != 0 ? 0500 : 0) | ((mode & 0010) != 0 ? 0210 : 0));
     }
@@ -153,7 +166,7 @@ class HostFuzzTarget : public FuzzTarget {
   }
 
   TemporaryDir root_{fs::temp_directory_path()};
-  std::array<Child, 3> children_;
+  std::array<Child, kMaxFuzzNodes> children_;
 };
 
 }  // namespace o2lab

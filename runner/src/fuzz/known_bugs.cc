@@ -51,11 +51,12 @@ struct OperationPattern {
     static OnceCache<std::string, std::shared_ptr<const Pattern>> compiled;
     const auto pattern =
         compiled.get(settings, [](const std::string& text) { return std::make_shared<const Pattern>(text); });
-    FuzzFileSketch files(program.volume);
-    FuzzHazards hazards(program.volume);
+    std::map<int, std::pair<FuzzFileSketch, FuzzHazards>> directories;
     std::span<const FuzzOperation> later = program.operations;
     for (const FuzzOperation& one : program.operations) {
       later = later.subspan(1);
+      auto& [files, hazards] =
+          directories.try_emplace(one.directory, program.volume, program.volume).first->second;
       if (has_name_of(one)) {
         const std::string line =
             fmt::format("{} {}", text_of(one), fmt::join(files.circumstances_of(one), " "));
@@ -63,8 +64,11 @@ struct OperationPattern {
             pattern->find_first(fmt::format("{}", fmt::join(hazards.conditions_of(one, later), " "))))
           continue;
       }
-      files.apply(one);
-      hazards.apply(one);
+      for (auto& [number, state] : directories) {
+        if (number != one.directory && !one.is_for_whole_volume()) continue;
+        state.first.apply(one);
+        state.second.apply(one);
+      }
       out.operations.push_back(one);
     }
     return out;
@@ -103,18 +107,23 @@ std::string failed_call_of(const std::string& symptom) {
 /// rename or a copy connects to such a file.
 bool is_in_file_of_trigger(const FuzzFinding& finding, const FuzzProgram& program,
                            const FuzzProgram& reduced) {
+  // The detail begins with the call, such as "node1 read a offset=0 length=1:".
+  const std::vector<std::string> call = split_words(finding.detail.substr(0, finding.detail.find(':')));
+  int directory = 0;
+  for (const std::string& word : call)
+    if (word.starts_with("in=")) directory = parse_number<int>(word.substr(3)).value_or(0);
   std::set<int> files;
   for (const FuzzOperation& one : program.operations)
-    if (std::ranges::count(program.operations, one) > std::ranges::count(reduced.operations, one))
+    if (one.directory == directory &&
+        std::ranges::count(program.operations, one) > std::ranges::count(reduced.operations, one))
       files.insert(one.file);
   for (size_t count = 0; count != files.size();) {
     count = files.size();
     for (const FuzzOperation& one : program.operations)
-      if (one.has(op_trait::kHasSource) && (files.contains(one.file) || files.contains(one.source)))
+      if (one.directory == directory && one.has(op_trait::kHasSource) &&
+          (files.contains(one.file) || files.contains(one.source)))
         files.insert({one.file, one.source});
   }
-  // The detail begins with the call, such as "node1 read a offset=0 length=1:".
-  const std::vector<std::string> call = split_words(finding.detail.substr(0, finding.detail.find(':')));
   return call.size() > 2 && std::ranges::any_of(files, [&](int file) {
            return call[2] == kFuzzFileNames.at(static_cast<size_t>(file));
          });

@@ -6,6 +6,7 @@
 #include "base/pattern.h"
 #include "base/process.h"
 #include "base/strings.h"
+#include "fuzz/failover_calls.h"
 #include "fuzz/kernel_findings.h"
 #include "fuzz/model.h"
 #include "fuzz/quota_check.h"
@@ -22,6 +23,9 @@ constexpr const char* kBlockedTasksScript =
     R"(for t in /proc/[0-9]*/task/*; do read -r id name state _ <$t/stat || continue; )"
     R"(if [ $state = D ] || [ "$name/proc/$id" = "(o2work)${t%/task/*}" ]; then )"
     R"(echo $name $(sed -n 's/.*\] \([^+ ]*\)+.*/\1/p' $t/stack | head -12); fi; done 2>/dev/null; :)";
+
+/// mount(2) takes this option as a flag.
+constexpr const char* kNoAtime = "noatime";
 
 bool has_huge_clusters(const FuzzVolume& volume) {
   return volume.cluster > (128 << 10);
@@ -61,7 +65,8 @@ std::string mount_arguments(const FuzzVolume& volume, const Topology& topology) 
                         : volume.has("local")     ? "heartbeat=none,localalloc=4"
                         : stack_of(topology).o2cb ? "heartbeat=local,localalloc=4"
                                                   : "cluster_stack=pcmk,localalloc=4";
-  for (const std::string& option : volume.options) options += "," + option;
+  for (const std::string& option : volume.options)
+    if (option != kNoAtime) options += "," + option;
   return fmt::format("{} {} {}", volume.file_system, o2cb_script::device(kFuzzDisk), options);
 }
 
@@ -85,29 +90,21 @@ void wait_until_deaths_are_judged(Lab& lab) {
 
 }  // namespace
 
-LabFuzzTarget::LabFuzzTarget(Lab& lab) : lab_(lab), executors_(lab) {
+LabFuzzTarget::LabFuzzTarget(Lab& lab) : lab_(lab), executors_(lab), failover_(lab) {
   if (lab.spec().volumes <= kFuzzDisk || lab.spec().ready != Ready::configured ||
-      (lab.has_o2cb() && !lab.has_disk_heartbeat()))
-    fail(
-        ErrorKind::input,
-        "a fuzzer program needs `# Volumes: 2` and `# Ready: configured`, on o2cb with disk heartbeat or on dlm");
+      (lab.has_o2cb() && !lab.has_disk_heartbeat() && lab.topology().stack != "o2cb-user"))
+    fail(ErrorKind::input,
+         "a fuzzer program needs `# Volumes: 2` and `# Ready: configured`, on o2cb, o2cb-user or dlm");
   if (const uint64_t size = lab.cluster().disk(kFuzzDisk).size(); size < 320 << 20)
     fail(ErrorKind::input, "topology {}: the fuzzer needs disks of at least 320 MiB", lab.topology().name);
   if (lab.topology().storage != "plain")
     fail(ErrorKind::input, "the fuzzer needs the storage plain, not {}", lab.topology().storage);
   if (!lab.has_o2cb()) return;
   // An earlier program of the same script has started the heartbeat already.
-  if (lab.o2cb().live_nodes(lab.node(1)).empty()) start_heartbeat(lab.nodes());
+  if (lab.o2cb().live_nodes(*lab.survivors().at(0)).empty()) failover_.start_heartbeat(lab.nodes());
   // The audits need these, and the lab remembers the first answer.
-  lab.heartbeat_region();
+  if (lab.has_disk_heartbeat()) lab.heartbeat_region();
   lab.o2cb().uuid(kFuzzDisk);
-}
-
-void LabFuzzTarget::start_heartbeat(const std::vector<Node*>& nodes) {
-  on_each(nodes, [&](Node& node) { lab_.o2cb().start_heartbeat(node, 0); });
-  const Deadline deadline = Deadline::in(lab_.topology().dead_latest() + 20s);
-  lab_.o2cb().wait_live(lab_.nodes(), numbers_of(lab_.nodes()), deadline);
-  lab_.o2cb().wait_connected(lab_.nodes(), numbers_of(lab_.nodes()), deadline);
 }
 
 std::vector<FuzzFinding> LabFuzzTarget::watch(const std::function<void(std::vector<FuzzFinding>&)>& work) {
@@ -142,6 +139,8 @@ std::vector<FuzzFinding> LabFuzzTarget::watch(const std::function<void(std::vect
 void LabFuzzTarget::restart_nodes() {
   const std::vector<Node*> nodes = lab_.nodes();
   read_faults_.clear();
+  failover_.heal_disks();
+  failover_.forget_deaths();
   executors_.release_held_write();
   lab_.kill(lab_.survivors());
   wait_until_deaths_are_judged(lab_);
@@ -154,7 +153,7 @@ void LabFuzzTarget::restart_nodes() {
   const TimePoint powered_off_at = Clock::now();
   lab_.cluster().boot(nodes);
   lab_.stack().configure(nodes);
-  if (lab_.has_o2cb()) start_heartbeat(nodes);
+  if (lab_.has_o2cb()) failover_.start_heartbeat(nodes);
   seen_reports_ = static_cast<size_t>(std::ranges::count_if(
       kernel_reports(), [&](const CaseKernelReport& report) { return report.at < powered_off_at; }));
   is_usable_ = true;
@@ -191,7 +190,7 @@ std::string LabFuzzTarget::format_error(const FuzzVolume& volume) {
   // mkfs is much faster on the host, but needs direct I/O with small blocks, which not every host has.
   const std::vector<std::string> on_host = mkfs_command(volume, lab_, disk().native());
   if (find_program(on_host[0]).empty() || !run_program(on_host, Deadline::in_host_time(120s)).status.ok()) {
-    const CommandResult result = lab_.node(1).run(command + " </dev/null", 120s);
+    const CommandResult result = lab_.survivors().at(0)->run(command + " </dev/null", 120s);
     if (!result.ok()) return fmt::format("{}: {}", command, shorten_to_end(result.err + result.out));
   }
   empty_volume_ = DiskSnapshot::capture(disk(), volume_bytes(volume));
@@ -204,7 +203,13 @@ FuzzCallResult LabFuzzTarget::call(const FuzzOperation& operation, std::vector<F
   const std::string text = kind == Op::mount   ? mount_arguments(volume_, lab_.topology())
                            : kind == Op::quota ? o2cb_script::device(kFuzzDisk)
                                                : "";
-  FuzzCallResult result = executors_.run_one({operation, 0, text});
+  FuzzCall one{operation, 0, text};
+  if (kind == Op::mount) {
+    // The others need not have noticed a death if the node returns at once.
+    if (failover_.has_killed(operation.node)) failover_.boot_dead_nodes(operation.offset == 0);
+    one.operation.argument = volume_.has(kNoAtime) ? 1 : 0;
+  }
+  FuzzCallResult result = executors_.run_one(one);
   if (result.error != 0) findings.push_back(failed_call_finding(operation, result.error));
   if (result.error == 0 && kind == Op::mount) mounted_nodes_.insert(operation.node);
   if (kind == Op::umount) read_faults_.erase(operation.node);
@@ -226,6 +231,7 @@ std::vector<FuzzFinding> LabFuzzTarget::start_volume(const FuzzVolume& volume) {
   has_crashed_ = false;
   reports_before_failed_reads_.reset();
   return watch([&](std::vector<FuzzFinding>& findings) {
+    failover_.boot_dead_nodes(true);
     if (const std::string error = format_error(volume); !error.empty())
       findings.push_back({"mkfs-fails", error});
     for (int node = 1; node <= volume.nodes && findings.empty(); ++node)
@@ -237,15 +243,19 @@ std::vector<FuzzFinding> LabFuzzTarget::start_volume(const FuzzVolume& volume) {
 std::vector<FuzzFinding> LabFuzzTarget::run(std::span<const FuzzCall> calls,
                                             std::vector<FuzzCallResult>& results) {
   return watch([&](std::vector<FuzzFinding>& findings) {
+    failover_.prepare_victims(calls);
     while (!calls.empty() && findings.empty()) {
       const std::span<const FuzzCall> batch = first_batch(calls);
       const FuzzOperation& first = batch.front().operation;
       calls = calls.subspan(batch.size());
       if (first.kind == Op::mount || first.kind == Op::umount) {
         results.push_back(call(first, findings));
-      } else if (first.kind == Op::power_cut || first.kind == Op::kill) {
+      } else if (first.kind == Op::power_cut) {
         has_crashed_ = true;
-        first.kind == Op::kill ? kill_node(first.node) : cut_power(first.argument, findings);
+        cut_power(first.argument, findings);
+        results.emplace_back();
+      } else if (first.kind == Op::kill || (first.kind >= Op::slow_disks && first.kind <= Op::lose_changes)) {
+        take_failover_step(first);
         results.emplace_back();
       } else if (first.kind == Op::fail_reads) {
         fail_reads(first.node);
@@ -254,6 +264,7 @@ std::vector<FuzzFinding> LabFuzzTarget::run(std::span<const FuzzCall> calls,
         executors_.run(batch, results);
       }
     }
+    failover_.heal_disks();
     // A kernel report that explains such an error may arrive after the result.
     const auto may_come_with_report = [](int error) {
       return error == ENOSPC || error == EIO || error == EROFS;
@@ -295,17 +306,24 @@ void LabFuzzTarget::fail_reads(int node) {
   read_faults_.try_emplace(node, [&path, rule] { path.clear(rule); });
 }
 
-void LabFuzzTarget::kill_node(int number) {
-  read_faults_.erase(number);
-  Node& victim = lab_.node(number);
-  lab_.kill(victim);
-  executors_.drop(number);
-  mounted_nodes_.erase(number);
-  if (lab_.has_o2cb())
-    lab_.o2cb().wait_live(lab_.survivors(), numbers_of(lab_.survivors()),
-                          Deadline::in(lab_.stack().bounds().dead_latest + 60s));
-  lab_.restart(victim);
-  if (lab_.has_o2cb()) start_heartbeat({&victim});
+void LabFuzzTarget::take_failover_step(const FuzzOperation& step) {
+  const bool is_plain_kill = step.kind == Op::kill && step.argument == fuzz_return::kAfterRecovery;
+  const NodeSet victims = is_plain_kill ? NodeSet{step.node} : victims_of(step);
+  if (step.kind == Op::slow_disks) failover_.slow_disks(victims, mounted_nodes_);
+  if (step.kind == Op::kill) {
+    has_crashed_ = true;
+    for (const int node : victims) read_faults_.erase(node);
+    failover_.kill(victims);
+    for (const int node : victims) {
+      executors_.drop(node);
+      mounted_nodes_.erase(node);
+    }
+  }
+  if (step.kind == Op::announce_deaths || is_plain_kill)
+    failover_.announce_deaths(victims, static_cast<int>(step.byte));
+  if (is_plain_kill) failover_.boot_dead_nodes(true);
+  if (step.kind == Op::await_replay) failover_.await_replay();
+  if (step.kind == Op::heal_disks) failover_.end_slow_replay();
 }
 
 std::vector<FuzzFinding> LabFuzzTarget::finish_volume(bool check) {
@@ -354,6 +372,7 @@ void LabFuzzTarget::drain_consoles() {
   const std::string mark = fmt::format("o2lab: fuzzer mark {}.", ++mark_count_);
   const size_t position = lab_.events().position();
   for (int node = 1; node <= volume_.nodes; ++node) {
+    if (failover_.has_killed(node)) continue;
     executors_.run_one({{.node = node, .kind = Op::mark}, 0, mark});
     lab_.wait_event("the console", position, 60s, line_of(node, mark));
   }

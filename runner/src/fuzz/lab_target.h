@@ -4,6 +4,7 @@
 
 #include "fuzz/disk_snapshot.h"
 #include "fuzz/executors.h"
+#include "fuzz/lab_failover.h"
 #include "fuzz/target.h"
 
 namespace o2lab {
@@ -45,7 +46,6 @@ class LabFuzzTarget : public FuzzTarget {
   std::vector<FuzzFinding> watch(const std::function<void(std::vector<FuzzFinding>&)>& work);
   std::vector<CaseKernelReport> kernel_reports() const;
   FuzzFinding describe_hang();
-  void start_heartbeat(const std::vector<Node*>& nodes);
   const fs::path& disk() const { return lab_.cluster().disk(kFuzzDisk).path(); }
   /// Returns the error message of mkfs, or an empty string.
   std::string format_error(const FuzzVolume& volume);
@@ -56,7 +56,8 @@ class LabFuzzTarget : public FuzzTarget {
   void cut_power(int64_t lose_percent, std::vector<FuzzFinding>& findings);
   /// The fault lasts until the node has unmounted the volume.
   void fail_reads(int node);
-  void kill_node(int number);
+  /// Carries out a kill, or another step of a failover.
+  void take_failover_step(const FuzzOperation& step);
   void check_with_fsck(std::vector<FuzzFinding>& findings);
   void check_quotas(std::vector<FuzzFinding>& findings);
   /// Waits until all earlier kernel messages of the volume's nodes have arrived.
@@ -65,6 +66,7 @@ class LabFuzzTarget : public FuzzTarget {
   Lab& lab_;
   std::function<bool(const std::string&)> is_excused_fsck_line_;
   FuzzExecutors executors_;
+  LabFailover failover_;
   FuzzVolume volume_;
   std::string formatted_by_;  ///< the mkfs command that made `empty_volume_`
   DiskSnapshot empty_volume_;

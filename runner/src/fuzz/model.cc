@@ -29,6 +29,18 @@ bool may_have_run_out_of_space(std::span<const FuzzCall> calls, std::span<const 
          results.back().values[0] < kPlentyOfSpacePercent;
 }
 
+/// A known bug may excuse the time that one kind of call has set, which must not hide the others.
+std::string identity_of(const FuzzFinding& one) {
+  const size_t setters = one.is_wrong_time() ? one.detail.rfind("(set by ") : std::string::npos;
+  return symptom_family(one.symptom) + (setters == std::string::npos ? "" : one.detail.substr(setters));
+}
+
+void add_if_new(std::vector<FuzzFinding>& findings, const FuzzFinding& finding) {
+  if (std::ranges::count(findings, identity_of(finding), identity_of) == 0) findings.push_back(finding);
+}
+
+constexpr int64_t kAllNodes = -1;
+
 }  // namespace
 
 FuzzFinding failed_call_finding(const FuzzOperation& call, int error) {
@@ -38,7 +50,9 @@ FuzzFinding failed_call_finding(const FuzzOperation& call, int error) {
 
 std::vector<FuzzFinding> judge_trace(std::span<const FuzzCall> calls, std::span<const FuzzCallResult> results,
                                      const FuzzVolume& volume, bool is_stand_in) {
-  FuzzModel model(volume, may_have_run_out_of_space(calls, results), is_stand_in);
+  const bool may_be_full = may_have_run_out_of_space(calls, results);
+  std::map<int, FuzzModel> models;  // by directory
+  std::vector<FuzzFinding> findings;
   std::vector<size_t> order(results.size());
   std::iota(order.begin(), order.end(), 0);
   // Of concurrent calls that compete for a name, the one that succeeded came first.
@@ -51,14 +65,32 @@ std::vector<FuzzFinding> judge_trace(std::span<const FuzzCall> calls, std::span<
   for (const size_t i : order) {
     // From then on any call may fail or take partial effect. Only the kernel's survival is checked.
     if (calls[i].operation.kind == Op::fail_reads) break;
-    model.apply(calls[i], results[i]);
+    if (calls[i].stage == FuzzCall::Stage::start) continue;
+    const auto apply_to = [&](FuzzModel& model) {
+      const size_t earlier = model.findings().size();
+      model.apply(calls[i], results[i]);
+      // A known bug in one directory must not hide a similar finding in another. Wrong times name their
+      // cause.
+      for (const FuzzFinding& finding : std::span(model.findings()).subspan(earlier)) {
+        if (finding.is_wrong_time())
+          add_if_new(findings, finding);
+        else if (std::ranges::count(findings, finding) == 0)
+          findings.push_back(finding);
+      }
+    };
+    FuzzModel& own =
+        models.try_emplace(calls[i].operation.directory, volume, may_be_full, is_stand_in).first->second;
+    if (calls[i].operation.is_for_whole_volume())
+      for (auto& [directory, model] : models) apply_to(model);
+    else
+      apply_to(own);
     // Without its directory or its volume, every later call fails too.
     const Op kind = calls[i].operation.kind;
     const int error = results[i].error;
     if (error == EROFS || (error != 0 && (kind == Op::begin || kind == Op::mount || kind == Op::umount)))
       break;
   }
-  return model.findings();
+  return findings;
 }
 
 FuzzModel::FuzzModel(const FuzzVolume& volume, bool may_be_full, bool is_stand_in)
@@ -75,6 +107,7 @@ void FuzzModel::apply(const FuzzCall& call, const FuzzCallResult& result) {
   call_ = call.operation;
   result_ = &result;
   is_concurrent_ = call.group != 0;
+  has_waited_ = call.stage == FuzzCall::Stage::join;
   const Op kind = call_.kind;
   if (kind == Op::aio_wait || kind == Op::uring_write || kind == Op::uring_read) has_used_async_io_ = true;
   if (call_.has(op_trait::kUsesDescriptor)) {
@@ -99,12 +132,7 @@ void FuzzModel::apply(const FuzzCall& call, const FuzzCallResult& result) {
 }
 
 void FuzzModel::report(const FuzzFinding& finding) {
-  // A known bug may excuse the time that one kind of call has set, which must not hide the others.
-  const auto identity_of = [](const FuzzFinding& one) {
-    const size_t setters = one.is_wrong_time() ? one.detail.rfind("(set by ") : std::string::npos;
-    return symptom_family(one.symptom) + (setters == std::string::npos ? "" : one.detail.substr(setters));
-  };
-  if (std::ranges::count(findings_, identity_of(finding), identity_of) == 0) findings_.push_back(finding);
+  add_if_new(findings_, finding);
 }
 
 void FuzzModel::report(const std::optional<FuzzFinding>& finding, ModelInode& inode) {
@@ -155,8 +183,14 @@ FuzzModel::InodePtr FuzzModel::new_inode() {
 void FuzzModel::apply_volume_call() {
   switch (call_.kind) {
     case Op::power_cut:
+      return crash(kAllNodes);
     case Op::kill:
-      return crash();
+      if (call_.argument == fuzz_return::kAfterRecovery) return crash(int64_t{1} << call_.node);
+      // Op::lose_changes follows in each directory in which the node may have had unsynced changes.
+      node() = {};
+      return;
+    case Op::lose_changes:
+      return crash(call_.offset);
     case Op::begin:
       if (succeeded(0) && call_.argument != 0) owner_ = {result_->values.at(0), result_->values.at(1)};
       return;
@@ -176,6 +210,7 @@ void FuzzModel::apply_volume_call() {
       node().descriptors = {};
       node().listing.reset();
       [[fallthrough]];
+    case Op::commit:
     case Op::syncfs:
     case Op::drop_caches:
       if (succeeded(0)) sync_node(call_.node);
@@ -219,20 +254,20 @@ void FuzzModel::sync_node(int number) {
     name_history_[file] = {NameVersion{names_[file]}};
 }
 
-void FuzzModel::crash() {
+void FuzzModel::crash(int64_t victims) {
+  const auto survives = [&](int number) { return (victims >> number & 1) == 0; };
   // What the survivors have written is still in their caches.
-  for (int number = 1; number <= kMaxFuzzNodes && call_.kind == Op::kill; ++number)
-    if (number != call_.node) sync_node(number);
+  for (int number = 1; number <= kMaxFuzzNodes; ++number)
+    if (survives(number)) sync_node(number);
   tree_is_known_ = tree_is_known_ && tree_writers_.empty();
   for (size_t number = 0; number < nodes_.size(); ++number) {
     NodeState& state = nodes_[number];
-    const bool survives = call_.kind == Op::kill && std::cmp_not_equal(number, call_.node);
     state = {.descriptors = {},
              .saved_handles = {},
-             .listing = survives ? state.listing : std::nullopt,
+             .listing = survives(static_cast<int>(number)) ? state.listing : std::nullopt,
              .aio_targets = {}};
   }
-  crash_has_survivors_ = call_.kind == Op::kill;
+  crash_has_survivors_ = victims != kAllNodes;
   names_ = {};
   recovered_inodes_.clear();
   for (int file = 0; file < kFuzzFiles; ++file) names_to_recover_.insert(file);

@@ -13,8 +13,8 @@
 
 namespace o2lab {
 
-/// Returns the findings in the results of expand_program()'s calls, at most one for each symptom_family().
-/// `results` may be shorter than `calls`. See FuzzTarget::is_stand_in().
+/// Returns the findings in the results of expand_program()'s calls, at most one for each symptom_family() and
+/// directory. `results` may be shorter than `calls`. See FuzzTarget::is_stand_in().
 std::vector<FuzzFinding> judge_trace(std::span<const FuzzCall> calls, std::span<const FuzzCallResult> results,
                                      const FuzzVolume& volume, bool is_stand_in);
 
@@ -69,7 +69,8 @@ class FuzzModel {
   void apply_volume_call();
   void apply_inspection();
   void sync_node(int number);
-  void crash();
+  /// `victims` has the bit of each node that loses its unsynced changes.
+  void crash(int64_t victims);
   /// Returns the candidates that may have the inode number of `seen`. If there are none, returns all
   /// candidates, so that their comparison names the symptom.
   static std::vector<InodePtr> files_that_can_be(const ObservedFile& seen,
@@ -113,6 +114,7 @@ class FuzzModel {
   FuzzOperation call_;
   const FuzzCallResult* result_ = nullptr;
   bool is_concurrent_ = false;
+  bool has_waited_ = false;
   std::vector<FuzzFinding> findings_;
 
   std::array<NodeState, kMaxFuzzNodes + 1> nodes_;

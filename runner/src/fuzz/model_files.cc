@@ -235,7 +235,7 @@ void FuzzModel::apply_lock(ModelInode& inode) {
       if (&other != &own && other.inode == own.inode && call_.argument > 0 && other.lock_levels.at(type) > 0)
         conflicts = conflicts || call_.argument + other.lock_levels.at(type) > 2;
   // A lock is released asynchronously, so a request may fail if anybody has held a lock before.
-  const bool may_be_busy = call_.argument > 0 && std::exchange(inode.was_ever_locked, true);
+  const bool may_be_busy = call_.argument > 0 && std::exchange(inode.was_ever_locked, true) && !has_waited_;
   if (succeeded(conflicts ? EAGAIN : 0, {may_be_busy ? EAGAIN : 0}))
     own.lock_levels.at(type) = call_.argument;
   else if (call_.kind == Op::flock)

@@ -99,10 +99,17 @@ constexpr FuzzOperationInfo kFuzzOperations[] = {
     {Op::disturb, "disturb", 0, 0},
     {Op::fail_reads, "fail-reads", 0, 0},
     {Op::power_cut, "power-cut", 0, kWholeLab, only_argument("lose-percent")},
-    {Op::kill, "kill", 0, 0},
+    {Op::kill, "kill", 0, 0, {nullptr, nullptr, "return", "noticed-by"}},
     {Op::remove_all, "remove-all", 0, kWholeLab},
     {Op::keep_all, "keep-all", 0, kWholeLab},
     {Op::next_program, "next-program", 0, kWholeLab},
+    {Op::commit, "commit", 0, 0},
+    {Op::slow_disks, "slow-disks", 0, kInternal | kWholeLab},
+    {Op::announce_deaths, "announce-deaths", 0, kInternal | kWholeLab},
+    {Op::await_replay, "await-replay", 0, kInternal | kWholeLab},
+    {Op::heal_disks, "heal-disks", 0, kInternal | kWholeLab},
+    {Op::lose_changes, "lose-changes", 0, kInternal},
+    {Op::count_waiters, "count-waiters", 0, kInternal},
     {Op::open, "open", 0, kInternal | kNamesFile},
     {Op::aio_wait, "aio-wait", 0, kInternal},
     {Op::check_dirs, "check-dirs", 0, kInternal},
@@ -127,7 +134,12 @@ static_assert(is_in_enum_order());
 constexpr std::array<int64_t FuzzOperation::*, 4> kOperationFields{
     &FuzzOperation::offset, &FuzzOperation::length, &FuzzOperation::argument, &FuzzOperation::byte};
 
+/// In the order of FuzzWait, and of the constants in fuzz_return.
+constexpr std::array<const char*, 4> kWaitNames{"none", "before-death", "in-outage", "in-replay"};
+constexpr std::array<const char*, 3> kReturnNames{"after-recovery", "when-used", "at-once"};
+
 std::string field_text(std::string_view name, int64_t value) {
+  if (name == "return") return kReturnNames.at(static_cast<size_t>(value));
   if (name.ends_with("dir")) return kFuzzDirNames.at(static_cast<size_t>(value));
   if (name == "byte") return fmt::format("{:#04x}", value);
   return name == "mode" ? fmt::format("{:04o}", value) : std::to_string(value);
@@ -141,6 +153,7 @@ int position_in(std::span<const char* const> names, const std::string& name) {
 
 int64_t parse_field(const std::string& name, const std::string& text) {
   if (name.ends_with("dir")) return position_in(kFuzzDirNames, text);
+  if (name == "return") return position_in(kReturnNames, text);
   char* end = nullptr;
   const int64_t value = std::strtoll(text.c_str(), &end,
                                      name == "mode"           ? 8
@@ -169,6 +182,10 @@ void parse_setting(const std::string& word, FuzzOperation& operation) {
     operation.count = parse_field(name, value);
   else if (name == "stride")
     operation.stride = parse_field(name, value);
+  else if (name == "in" && !operation.is_for_whole_volume())
+    operation.directory = static_cast<int>(std::min<int64_t>(parse_field(name, value), kMaxFuzzDirectories));
+  else if (name == "wait" && !operation.is_for_whole_volume())
+    operation.wait = static_cast<FuzzWait>(position_in(kWaitNames, value));
   else if (word == "&")
     operation.concurrent = true;
   else
@@ -206,6 +223,9 @@ std::string text_of(const FuzzOperation& operation) {
   }
   if (operation.pieces > 1) out += fmt::format(" pieces={}", operation.pieces);
   if (operation.count > 1) out += fmt::format(" count={} stride={}", operation.count, operation.stride);
+  if (operation.directory != 0) out += fmt::format(" in={}", operation.directory);
+  if (operation.wait != FuzzWait::none)
+    out += fmt::format(" wait={}", kWaitNames.at(static_cast<size_t>(operation.wait)));
   return operation.concurrent ? out + " &" : out;
 }
 
@@ -236,6 +256,10 @@ std::string operation_error(const FuzzOperation& operation) {
       kind == Op::set_xattr || kind == Op::remove_xattr || kind == Op::add_entry || kind == Op::remove_entry;
   if (operation.node < 1 || operation.node > kMaxFuzzNodes)
     return fmt::format("the node must be node1 to node{}", kMaxFuzzNodes);
+  if (operation.directory >= kMaxFuzzDirectories)
+    return fmt::format("in must be at most {}", kMaxFuzzDirectories - 1);
+  if (kind == Op::kill && operation.byte > kMaxFuzzNodes)
+    return fmt::format("noticed-by must be at most {}", kMaxFuzzNodes);
   if (operation.count < 1 || operation.count > 4000) return "count must be 1 to 4000";
   if (operation.pieces < 1 || operation.pieces > kMaxWritePieces)
     return fmt::format("pieces must be 1 to {}", kMaxWritePieces);

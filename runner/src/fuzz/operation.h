@@ -23,8 +23,9 @@ enum class Op {
   unlink, link, rename, tmpfile, save_handle, open_handle, symlink, readlink,
   mkdir, rmdir, rename_dir, add_entry, remove_entry, list,
   copy_range, clone, clone_range, dedupe, reflink, defragment, move_extents,
-  fill, disturb, fail_reads, power_cut, kill, remove_all, keep_all, next_program,
+  fill, disturb, fail_reads, power_cut, kill, remove_all, keep_all, next_program, commit,
   // Only expand_program() and the targets make these.
+  slow_disks, announce_deaths, await_replay, heal_disks, lose_changes, count_waiters,
   open, aio_wait, check_dirs, stop_disturbing, begin, end, mount, umount, mark, quota, empty_volume,
   // clang-format on
 };
@@ -67,13 +68,25 @@ inline constexpr int64_t kMaxCallLength = 4 << 20;
 inline constexpr int64_t kFuzzMapBytes = 32 << 20;
 inline constexpr size_t kMaxCallValues = 16000;
 inline constexpr int64_t kFuzzTestUser = 1000;
+inline constexpr int kMaxFuzzDirectories = 256;
+inline constexpr int kMaxFuzzTickets = 1024;
 
-inline constexpr int kMaxFuzzNodes = 4;
+inline constexpr int kMaxFuzzNodes = 5;
 inline constexpr int64_t kMaxWritePieces = 2048;
 inline constexpr int64_t kSectorBytes = 512;
 inline constexpr int64_t kPageBytes = 4096;
 /// The disk is filled with this byte before it is formatted. No operation writes it.
 inline constexpr int kStaleByte = 0x6f;
+
+/// When an operation that follows a kill begins, so that it waits across the death.
+enum class FuzzWait { none, before_death, in_outage, in_replay };
+
+/// The `argument` of a kill: when its node mounts the volume again.
+namespace fuzz_return {
+inline constexpr int64_t kAfterRecovery = 0;
+inline constexpr int64_t kWhenUsed = 1;
+inline constexpr int64_t kAtOnce = 2;
+}  // namespace fuzz_return
 
 struct FuzzOperation {
   int node = 1;
@@ -93,10 +106,24 @@ struct FuzzOperation {
   /// Runs at the same time as the next operation, if that is on another node and the two commute. Several
   /// such operations in a row form one group.
   bool concurrent = false;
+  /// Each numbered directory has its own files, and its own model.
+  int directory = 0;
+  FuzzWait wait = FuzzWait::none;
 
   bool has(unsigned trait) const { return (info_of(kind).traits & trait) != 0; }
   bool writes_bytes() const { return has(op_trait::kWrites) && info_of(kind).fields[3] != nullptr; }
   bool only_inspects() const { return has(op_trait::kReads) || (kind >= Op::stat && kind <= Op::list_files); }
+  bool takes_lock() const { return kind == Op::flock || kind == Op::fcntl_lock; }
+  /// Returns whether the operation concerns all directories of its program.
+  bool is_for_whole_volume() const {
+    return has(op_trait::kWholeLab) || (kind >= Op::syncfs && kind <= Op::remount) || kind == Op::kill ||
+           kind == Op::commit || kind == Op::mount || kind == Op::umount;
+  }
+  /// Returns whether the operation makes its program a failover program (fuzz/failover_calls.h).
+  bool needs_failover_program() const {
+    return directory != 0 || wait != FuzzWait::none || kind == Op::commit ||
+           (kind == Op::kill && (argument != 0 || byte != 0));
+  }
   bool operator==(const FuzzOperation&) const = default;
 };
 

@@ -68,6 +68,31 @@ bool FuzzProgram::contains(Op kind) const {
   return std::ranges::count(operations, kind, &FuzzOperation::kind) > 0;
 }
 
+bool FuzzProgram::is_failover() const {
+  return std::ranges::any_of(operations, &FuzzOperation::needs_failover_program);
+}
+
+std::string program_error(const FuzzProgram& program) {
+  if (!program.is_failover()) return "";
+  std::set<int> victims;
+  for (const FuzzOperation& one : program.operations) {
+    const Op kind = one.kind;
+    if (kind == Op::kill) victims.insert(one.node);
+    if (kind != Op::kill || !one.concurrent || &one == &program.operations.back()) {
+      const int64_t deaths = std::ssize(std::exchange(victims, {})), nodes = program.volume.nodes;
+      // GFS2 runs only on fs/dlm, which recovers nothing without quorum.
+      if (!program.volume.is_ocfs2() && deaths > 1 && deaths < nodes && 2 * deaths >= nodes)
+        return "the survivors would lose their quorum: kill fewer nodes at once, or all";
+    }
+    if (one.has(op_trait::kWholeLab) || kind == Op::remount || kind == Op::aio_write ||
+        kind == Op::held_write || kind == Op::save_handle || kind == Op::open_handle ||
+        kind == Op::preallocate || (kind >= Op::fill && kind <= Op::fail_reads) ||
+        (kind == Op::truncate && one.offset > kFuzzMapBytes))
+      return fmt::format("a program with in, wait, commit or return cannot have \"{}\"", text_of(one));
+  }
+  return "";
+}
+
 std::string symptom_family(const std::string& symptom) {
   for (const std::string& data : split_at(trimmed(kWrongContentsFamily, "()"), '|'))
     if (symptom.starts_with(data)) return kWrongContentsFamily + symptom.substr(data.size());
@@ -117,6 +142,7 @@ FuzzProgram parse_fuzz_program(std::string_view text) {
     }
   }
   if (!out) fail(ErrorKind::input, "the program is empty");
+  if (const std::string error = program_error(*out); !error.empty()) fail(ErrorKind::input, "{}", error);
   return *out;
 }
 

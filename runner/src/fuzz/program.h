@@ -36,6 +36,8 @@ struct FuzzProgram {
   std::vector<FuzzOperation> operations = {};
 
   bool contains(Op kind) const;
+  /// Returns whether the program uses numbered directories, commits or calls that wait across a death.
+  bool is_failover() const;
   bool operator==(const FuzzProgram&) const = default;
 };
 
@@ -71,6 +73,9 @@ std::string text_of(const FuzzVolume& volume);
 std::string text_of(const FuzzProgram& program);
 /// Parses the output of text_of(), with blank lines and # comments. Throws ErrorKind::input with the line.
 FuzzProgram parse_fuzz_program(std::string_view text);
+
+/// Returns why the operations cannot be combined, or an empty string.
+std::string program_error(const FuzzProgram& program);
 
 /// Splits the operations at each Op::next_program.
 std::vector<std::vector<FuzzOperation>> split_into_parts(const std::vector<FuzzOperation>& operations);

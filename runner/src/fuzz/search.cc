@@ -7,6 +7,7 @@
 
 #include "base/sha256.h"
 #include "base/strings.h"
+#include "fuzz/failover_generator.h"
 #include "fuzz/shrinker.h"
 #include "judge/unchecked_metrics.h"
 
@@ -20,6 +21,9 @@ struct TargetLost {};
 enum class Isolation { same_volume, new_volume };
 
 constexpr int kMaxAttempts = 3;
+/// The fraction of the time of a search that goes to failover programs.
+constexpr double kFailoverFraction = 0.4;
+constexpr int kMaxFailoverDraws = 10;
 
 bool needs_fsck(const std::string& symptom) {
   return symptom.starts_with("fsck-") || symptom.starts_with("quota-check-") || symptom == "wrong-quota";
@@ -45,7 +49,8 @@ bool is_node_failure(const std::string& symptom) {
 
 /// A new directory on a used volume saves most of the time of a candidate.
 Isolation isolation_for(const FuzzSuspect& suspect) {
-  return is_confined_to_program(suspect) ? Isolation::same_volume : Isolation::new_volume;
+  return is_confined_to_program(suspect) && !suspect.program.is_failover() ? Isolation::same_volume
+                                                                           : Isolation::new_volume;
 }
 
 /// Which call hangs depends on timing, and on the operations that the shrinker has removed.
@@ -61,6 +66,11 @@ bool has_symptom_of(const FuzzFinding& finding, const FuzzSuspect& suspect) {
 int64_t cost_of(const FuzzProgram& candidate, Isolation isolation) {
   constexpr int64_t kProgramCost = 10, kVolumeCost = 70, kPowerCutCost = 30, kKillCost = 600;
   int64_t cost = kProgramCost + (isolation == Isolation::new_volume ? kVolumeCost : 0);
+  // The victim of a failover program need not return, and most of its many operations are cheap.
+  constexpr int64_t kFailoverCost = 200, kFailoverOperationsPerUnit = 4;
+  if (candidate.is_failover())
+    return cost + (candidate.contains(Op::kill) ? kFailoverCost : 0) +
+           std::ssize(candidate.operations) / kFailoverOperationsPerUnit;
   for (const FuzzOperation& one : candidate.operations)
     cost += one.kind == Op::kill ? kKillCost : one.kind == Op::power_cut ? kPowerCutCost : 1;
   return cost;
@@ -92,7 +102,7 @@ class FuzzSearch {
     try {
       for (shrink_suspects(); job_.next_volume < job_.end_volume && has_time() && runner_.is_usable();
            shrink_suspects())
-        search_volume(job_.next_volume++);
+        is_failover_due() ? search_failover() : search_volume(job_.next_volume++);
     } catch (const TargetLost&) {
       // The suspect stays in the job, with the outcomes so far.
     }
@@ -145,6 +155,33 @@ class FuzzSearch {
     for (const auto& [name, count] : runner_.take_successes())
       if (!is_shrinking_) job_.counters.successes[name] += count;
     options_.on_progress(text);
+  }
+
+  bool is_failover_due() const {
+    return options_.failover_nodes > 0 && job_.failover_lead + job_.counters.failover_lead() <= 0;
+  }
+
+  /// These programs have their own random streams, so that they leave the other volumes of a seed unchanged.
+  void search_failover() {
+    const int64_t number = job_.counters.failovers++;
+    FuzzRandom random(job_.seed, static_cast<uint64_t>((job_.end_volume << 24) + number));
+    const double seconds_before = job_.counters.search_seconds;
+    ++job_.counters.volumes;
+    FuzzProgram program;
+    // On some formats, the death itself is the trigger of a known bug.
+    for (int attempt = 0; attempt < kMaxFailoverDraws && !program.contains(Op::kill); ++attempt) {
+      const FuzzVolume volume = draw_failover_volume(random, job_.file_system, options_.failover_nodes);
+      program = draw_failover_program(random, volume, draw_failover_plan(random, volume)).program;
+      remove_triggers(program, true);
+    }
+    std::vector<FuzzFinding> findings = runner_.run(program);
+    if (runner_.is_mounted()) ++job_.counters.programs;
+    if (!runner_.can_check()) ++job_.counters.unchecked_volumes;
+    std::ranges::copy(runner_.finish_volume(true), std::back_inserter(findings));
+    triage(program, findings);
+    leave_volume();
+    progress(fmt::format("failover {}", number));
+    job_.counters.failover_seconds += job_.counters.search_seconds - seconds_before;
   }
 
   void search_volume(int64_t number) {
@@ -333,10 +370,11 @@ class FuzzSearch {
         failing_attempt(program, isolation, program.contains(Op::next_program) ? 1 : kMaxAttempts);
     if (first < 0) return std::nullopt;
     is_reducing_ = true;
-    const FuzzProgram smallest = shrink_fuzz_program(program, [&](const FuzzProgram& candidate) {
+    const auto fails = [&](const FuzzProgram& candidate) {
       return !has_avoided_trigger(candidate) &&
              failing_attempt(candidate, isolation, first == 0 && !needs_tick ? 1 : kMaxAttempts) >= 0;
-    });
+    };
+    const FuzzProgram smallest = shrink_fuzz_program(program, fails, suspect.finding.detail);
     is_reducing_ = false;
     const int last = failing_attempt(smallest, Isolation::new_volume, (needs_tick ? 4 : 1) * kMaxAttempts);
     if (last < 0) return std::nullopt;
@@ -424,7 +462,13 @@ FuzzCounters& FuzzCounters::operator+=(const FuzzCounters& other) {
   unchecked_volumes += other.unchecked_volumes;
   drawn_operations += other.drawn_operations;
   removed_operations += other.removed_operations;
+  failovers += other.failovers;
+  failover_seconds += other.failover_seconds;
   return *this;
+}
+
+double FuzzCounters::failover_lead() const {
+  return failover_seconds - kFailoverFraction * search_seconds;
 }
 
 std::map<std::string, double> FuzzCounters::metrics() const {

@@ -37,6 +37,10 @@ struct FuzzCounters {
   int64_t steered_programs = 0;
   int64_t unchecked_volumes = 0;  ///< fsck did not run because of an earlier failure, or has aborted
   int64_t drawn_operations = 0, removed_operations = 0;  ///< the latter were triggers
+  int64_t failovers = 0;                                 ///< the failover programs among `programs`
+  double failover_seconds = 0;                           ///< their part of `search_seconds`
+  /// Returns by how many seconds the failover programs have exceeded their part of the search.
+  double failover_lead() const;
   /// Returns the counters that a result stores, by the name of their metric.
   std::map<std::string, double> metrics() const;
   FuzzCounters& operator+=(const FuzzCounters& other);
@@ -54,6 +58,9 @@ struct FuzzJob {
   std::vector<ShrunkFinding> shrunk = {};
   FuzzCounters counters = {};
   bool ends_at_finding = false;
+  int nodes = 0;               ///< FuzzSearchOptions::nodes; 0: all nodes of the lab
+  bool has_failovers = false;  ///< the lab has at least kMinFailoverNodes
+  double failover_lead = 0;    ///< FuzzCounters::failover_lead() of the earlier jobs
 };
 
 struct FuzzSearchOptions {
@@ -63,6 +70,7 @@ struct FuzzSearchOptions {
   int programs_per_volume = 0;
   bool always_avoids_known_crashes = false;  ///< if false, one of eight programs keeps their triggers
   int nodes = 2;                             ///< of a random volume with more than one node
+  int failover_nodes = 0;                    ///< of the failover programs; 0: there are none
   /// Called whenever the job has changed. The text says what the lab is doing.
   std::function<void(const std::string&)> on_progress = [](const std::string&) {};
 };
@@ -81,8 +89,10 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(ShrunkFinding, program, finding, symptoms, or
                                    is_reproducible)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(FuzzCounters, volumes, programs, calls, search_seconds,
                                                 shrink_seconds, hits, successes, avoided, steered_programs,
-                                                unchecked_volumes, drawn_operations, removed_operations)
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(FuzzJob, file_system, seed, next_volume, end_volume, seconds, known,
-                                   suspects, shrunk, counters, ends_at_finding)
+                                                unchecked_volumes, drawn_operations, removed_operations,
+                                                failovers, failover_seconds)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(FuzzJob, file_system, seed, next_volume, end_volume, seconds,
+                                                known, suspects, shrunk, counters, ends_at_finding, nodes,
+                                                has_failovers, failover_lead)
 
 }  // namespace o2lab

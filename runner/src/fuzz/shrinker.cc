@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "base/pattern.h"
+
 namespace o2lab {
 
 namespace {
@@ -15,8 +17,9 @@ class ProgramShrinker {
       : best_(std::move(program)), fails_(fails) {}
 
   /// Each candidate costs a run on nodes, so the steps that remove most come first.
-  FuzzProgram shrink() {
+  FuzzProgram shrink(const std::string& detail) {
     remove_parts();
+    if (!keep_only_object_of(detail)) remove_directories();
     remove_where([](const FuzzOperation& one) { return one.kind == Op::kill; });
     use_one_node();
     remove_where([](const FuzzOperation& one) {
@@ -47,7 +50,8 @@ class ProgramShrinker {
       return operation_error(one).empty() &&
              (one.kind != Op::power_cut || one.argument == 0 || candidate.volume.has_barriers());
     };
-    if (candidate == best_ || !std::ranges::all_of(candidate.operations, is_valid) || !fails_(candidate))
+    if (candidate == best_ || !std::ranges::all_of(candidate.operations, is_valid) ||
+        !program_error(candidate).empty() || !fails_(candidate))
       return false;
     best_ = std::move(candidate);
     return true;
@@ -57,8 +61,43 @@ class ProgramShrinker {
     return attempt([&](FuzzProgram& program) { change(program.operations.at(index)); });
   }
 
-  void remove_where(const std::function<bool(const FuzzOperation&)>& unwanted) {
-    attempt([&](FuzzProgram& program) { std::erase_if(program.operations, unwanted); });
+  bool remove_where(const std::function<bool(const FuzzOperation&)>& unwanted) {
+    return attempt([&](FuzzProgram& program) { std::erase_if(program.operations, unwanted); });
+  }
+
+  /// The objects of a failover program are independent, so a wrong result rarely needs more than its own.
+  bool keep_only_object_of(const std::string& detail) {
+    static const Pattern call(R"(^node\d \S+ (\S+)?[^:\n]*\bin=(\d+))");
+    const auto match = call.find_first(detail.substr(0, 200));
+    if (!match) return false;
+    const int directory = std::stoi(match->groups[2]);
+    const auto is_elsewhere = [&](const FuzzOperation& one) {
+      return one.directory != directory && !one.is_for_whole_volume();
+    };
+    const std::string& file = match->groups[1];
+    const auto is_for_other_file = [&](const FuzzOperation& one) {
+      return is_elsewhere(one) || (one.has(kNamesFile) && file != kFuzzFileNames.at(one.file));
+    };
+    return (std::ranges::count(kFuzzFileNames, file) > 0 && remove_where(is_for_other_file)) ||
+           remove_where(is_elsewhere);
+  }
+
+  void remove_directories() {
+    const auto directories = [&] {
+      std::set<int> used;
+      for (const FuzzOperation& one : best_.operations)
+        if (one.directory != 0) used.insert(one.directory);
+      return std::vector<int>(used.begin(), used.end());
+    };
+    remove_chunks(
+        directories().size() / 2, [&] { return directories().size(); },
+        [&](size_t first, size_t end) {
+          const std::vector<int> all = directories();
+          if (end - first == all.size()) return;
+          remove_where([&](const FuzzOperation& one) {
+            return one.directory >= all.at(first) && one.directory <= all.at(end - 1);
+          });
+        });
   }
 
   /// Delta debugging: tries to remove ever smaller chunks of `count()` items, from the end.
@@ -97,6 +136,7 @@ class ProgramShrinker {
   }
 
   void use_one_node() {
+    if (best_.is_failover() && best_.contains(Op::kill)) return;
     attempt([](FuzzProgram& program) {
       program.volume.nodes = 1;
       std::erase_if(program.operations, [](const FuzzOperation& one) { return one.kind == Op::disturb; });
@@ -128,6 +168,7 @@ class ProgramShrinker {
     };
     change([](FuzzOperation& one) { one.concurrent = false; });
     change([](FuzzOperation& one) { one.pieces = 1; });
+    change([](FuzzOperation& one) { one.wait = FuzzWait::none; });
     if (!change([](FuzzOperation& one) { one.count = 1, one.stride = 0; }))
       while (change([](FuzzOperation& one) { one.count = std::max<int64_t>(2, one.count * 2 / 3); }) &&
              best_.operations[index].count > 2) {
@@ -164,7 +205,9 @@ class ProgramShrinker {
                    .file = one.file,
                    .offset = offset,
                    .length = end - offset,
-                   .byte = 0x61};
+                   .byte = 0x61,
+                   .directory = one.directory,
+                   .wait = one.wait};
           }))
         return;
     }
@@ -217,8 +260,9 @@ class ProgramShrinker {
 
 }  // namespace
 
-FuzzProgram shrink_fuzz_program(FuzzProgram program, const std::function<bool(const FuzzProgram&)>& fails) {
-  return ProgramShrinker(std::move(program), fails).shrink();
+FuzzProgram shrink_fuzz_program(FuzzProgram program, const std::function<bool(const FuzzProgram&)>& fails,
+                                const std::string& detail) {
+  return ProgramShrinker(std::move(program), fails).shrink(detail);
 }
 
 }  // namespace o2lab

@@ -28,6 +28,7 @@ std::string result_text(const FuzzOperation& call, const FuzzCallResult& result)
     return data.runs.size() > kMaxRuns ? out + " ..." : out;
   };
   if (call.has(op_trait::kReads)) return data_text(parse_observed_data(0, result.values));
+  if (call.kind == Op::count_waiters) return std::to_string(result.values.at(0));
   if (call.kind != Op::check && call.kind != Op::stat) return "ok";
   const ObservedFile file(result.values);
   return fmt::format("size {}, links {}{}", file.size, file.links,
@@ -54,7 +55,8 @@ bool FuzzRunner::can_reuse(const FuzzVolume& volume) const {
 
 std::vector<FuzzFinding> FuzzRunner::run(const FuzzProgram& program) {
   std::vector<FuzzFinding> out;
-  if (!can_reuse(program.volume)) {
+  // A failover program may leave nodes down, so it has a volume of its own.
+  if (!can_reuse(program.volume) || program.is_failover()) {
     out = finish_volume(false);
     if (!is_usable()) return out;
     history_ = {program.volume};
@@ -74,19 +76,26 @@ std::vector<FuzzFinding> FuzzRunner::run(const FuzzProgram& program) {
     results_.clear();
     const std::vector<FuzzFinding> failures = target_.run(calls_, results_);
     call_count_ += std::ssize(results_);
-    for (size_t i = 0; i < results_.size(); ++i)
-      if (const Op kind = calls_[i].operation.kind; results_[i].error == 0)
-        ++successes_[info_of(kind == Op::held_write && !results_[i].was_held ? Op::aio_write : kind).name];
+    for (size_t i = 0; i < results_.size(); ++i) count_success(calls_[i], results_[i]);
     // A kernel report comes first, because wrong results often follow from it.
     append_findings(out, failures);
     append_findings(out, judge_trace(calls_, results_, program.volume, target_.is_stand_in()));
     const bool has_ended = failures.empty() && results_.size() == calls_.size() &&
                            results_.front().error == 0 && results_.back().error == 0;
     may_be_damaged_ = may_be_damaged_ || !failures.empty() || program.contains(Op::fail_reads);
-    is_used_up_ = !has_ended || may_be_damaged_ || results_.back().values.at(0) < kMinFreePercent;
+    is_used_up_ = !has_ended || may_be_damaged_ || program.is_failover() ||
+                  results_.back().values.at(0) < kMinFreePercent;
     if (!failures.empty()) break;
   }
   return out;
+}
+
+void FuzzRunner::count_success(const FuzzCall& call, const FuzzCallResult& result) {
+  if (result.error != 0 || call.stage == FuzzCall::Stage::start || call.stage == FuzzCall::Stage::peek)
+    return;
+  const Op kind = call.operation.kind;
+  successes_[info_of(kind == Op::held_write && !result.was_held ? Op::aio_write : kind).name] +=
+      kind == Op::count_waiters ? result.values.at(0) : 1;
 }
 
 std::vector<FuzzFinding> FuzzRunner::finish_volume(bool check) {
@@ -100,7 +109,10 @@ std::string FuzzRunner::last_trace() const {
     const FuzzOperation& call = calls_[i].operation;
     const bool has_result = i < results_.size();
     if (has_result && results_[i].error == 0 && (call.kind == Op::begin || call.kind == Op::end)) continue;
-    out += trace_line(call, has_result ? &results_[i] : nullptr);
+    if (has_result && calls_[i].stage == FuzzCall::Stage::start)
+      out += text_of(call) + " -> started\n";
+    else
+      out += trace_line(call, has_result ? &results_[i] : nullptr);
   }
   return out;
 }

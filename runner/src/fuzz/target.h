@@ -55,10 +55,13 @@ class FuzzRunner {
   bool is_mounted() const { return is_mounted_; }
   int64_t volume_count() const { return volume_count_; }
   int64_t call_count() const { return call_count_; }
-  /// Returns how often each call has succeeded since the previous use of this method.
+  /// Returns how often each call has succeeded since the previous use of this method. The entry of
+  /// Op::count_waiters is the number of calls that were still waiting during a replay.
   std::map<std::string, int64_t> take_successes() { return std::exchange(successes_, {}); }
 
  private:
+  void count_success(const FuzzCall& call, const FuzzCallResult& result);
+
   FuzzTarget& target_;
   FuzzProgram history_;
   bool is_mounted_ = false;

@@ -103,9 +103,11 @@ int fuzz_command(Args& args) {
       .checked_by(kernel_option_error)
       .shows_type("KERNEL");
   add_jobs_option(args, arguments.jobs, "Search in N labs");
-  args.add("--nodes", arguments.nodes, "Nodes in each lab. A volume is mounted on one of them or on all")
-      .in_range(2, kMaxFuzzNodes)
-      .shows_default();
+  const Args::Option nodes =
+      args.add(
+              "--nodes", arguments.nodes,
+              "Nodes in each lab. A volume is mounted on one of them or on all. Failovers need 3. Default: 3, of which only failovers use all")
+          .in_range(2, kMaxFuzzNodes);
   args.add("--seed", run.seed, "Seed of the volumes and programs. Default: derived from the clock");
   args.add(
           "--known", arguments.known_file,
@@ -146,6 +148,8 @@ Exit: 0 no findings but those of known bugs, 1 a new finding, 3 host error, 4 no
     state.settings = {
         arguments.file_system, run.flavour,    reference_kernel_for(arguments), run.seed, 600, shard.index,
         shard.total,           arguments.nodes};
+  if (!resume.was_given())
+    state.settings.has_failovers = !nodes.was_given() || arguments.nodes >= kMinFailoverNodes;
   if (run.known_bugs.is_strict) state.settings.is_strict = true;
   if (arguments.time) state.settings.seconds = to_seconds(*arguments.time);
   if (resume.was_given() && state.elapsed_seconds >= state.settings.seconds && state.suspects.empty() &&
