@@ -271,8 +271,7 @@ LAB_CASE(
 }
 
 LAB_CASE(
-    Dlmfs, LastOwnLinkRemovedUnderAFreeDomainFences, Nightly(), Nodes(2), Until(Ready::o2cb), UserMode(),
-    Part("10"),
+    Dlmfs, LastOwnLinkRemovedUnderAFreeDomainFences, Nodes(2), Until(Ready::o2cb), UserMode(), Part("10"),
     Guards(
         "a node in a dlmfs domain without a region of its name fences itself when its last own link is removed")) {
   remove_own_membership_link(lab, "free");

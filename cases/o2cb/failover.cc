@@ -4,6 +4,8 @@
 #include <gtest/gtest.h>
 
 #include "caseapi/lab.h"
+#include "caseapi/triggers.h"
+#include "comes_back.h"
 #include "mount_case.h"
 #include "quorum_row.h"
 
@@ -82,6 +84,21 @@ LAB_CASE(Failover, KilledDuringItsOwnMount, OnFileSystem("ocfs2"), Until(Ready::
   third.wait_evicted();
   lab.interval("kill to a domain without node3", Clock::now() - killed, within(recovery_latest(lab)));
   third.expect_writer_continues();
+}
+
+LAB_CASE(
+    Failover, KilledInTheMiddleOfItsJoin, OnStack("o2cb"), Nodes(2),
+    Guards(
+        "a lock domain admits nodes again after one has died between its request to join and its confirmation")) {
+  Node& victim = lab.node(2);
+  lab.stack().umount(victim);
+  const TriggeredFault death = lab.kill_at(before_message("ASSERT_JOINED").from(2), NodeRole::sender());
+  const auto mounting = lab.stack().begin_mount(victim);
+  ASSERT_EQ(death.wait(60s), 2);
+  lab.o2cb().wait_live({&lab.node(1)}, {1}, Deadline::in(recovery_latest(lab) + 30s));
+  restart_and_mount(lab, 2);
+  lab.stack().wait_members(lab.nodes(), {1, 2}, Deadline::in(30s));
+  expect_writable(lab);
 }
 
 LAB_CASE(

@@ -70,6 +70,8 @@ ocfs2-seek-data-rounds FileMaps.SeekFiemapAndSendfileSeeEachChange: node [12] se
 ocfs2-xattr-old-copy LayoutChanges.AttributesAndDataSurviveEachOthersMoves: wrong-xattr: .* expected absent
 ocfs2-dio-orphan-kept FileRecovery.DeathInsideLongOperations: for node 1 to free the clusters of the direct write
 o2dlm-waiter-dropped Remastering.WaitersKeepTheirPlace: for the locks to have their expected holders and waiters
+ocfs2-lock-before-replay FailoverMatrix.EverySurvivorSeesOneDeath: OCFS2: ERROR|(wrong|lost|stale)-(data|size)
+o2dlm-reader-forgotten FailoverMatrix.EverySurvivorSeesOneDeath: wrong-data: node[23] check
 o2net-split-header Network.JoinAndLeaveOverABadLinkWithASmallMtu: for connections among nodes 1 2 3|by quorum: .*while: connect with a receive window
 o2dlm-mle-written-after-free Scenario.LockUser: o2dlm_mle: Poison overwritten
 o2dlm-deref-keeps-reference Scenario.NamesUser: purged resource not freed
