@@ -81,6 +81,17 @@ void run_failover(Lab& lab, const FuzzVolume& volume, const FailoverPlan& plan, 
   }
 }
 
+/// Returns a plan with hundreds of objects, in which the seed of the run chooses the victims.
+FailoverPlan long_plan(Lab& lab, int deaths) {
+  FuzzRandom random(lab.seed(), 1);
+  const int nodes = lab.cluster().size();
+  FailoverPlan out{.victims = {}, .victims_return = true, .files = 128, .directories = 26, .locks = 64};
+  while (std::ssize(out.victims) < deaths) out.victims.insert(static_cast<int>(1 + random.below(nodes)));
+  do out.first = static_cast<int>(1 + random.below(nodes));
+  while (deaths < nodes && out.victims.contains(out.first));
+  return out;
+}
+
 // Node 1 mounts first, and so is the master of the volume's own locks. It stays down, because its mount would
 // complete a recovery that the survivors have left unfinished.
 LAB_CASE(
@@ -104,6 +115,24 @@ LAB_CASE(
     Guards("the only survivor of three nodes recovers the files, locks, orphans and quotas of both others")) {
   run_failover(lab, volume_with_quotas(lab), {.victims = {2, 3}, .files = 16, .directories = 4, .locks = 8},
                kFixedSeed);
+}
+
+LAB_CASE(
+    FailoverMatrix, HundredsOfObjectsSurviveOneDeathInUserMode, ForFuzzing(3), UserMode(), Part("10"),
+    Nightly(),
+    Guards(
+        "in user mode, hundreds of files, locks and directories in different states are right on every node after a death")) {
+  run_failover(lab, plain_volume(lab), long_plan(lab, 1), lab.seed());
+}
+
+LAB_CASE(
+    FailoverMatrix, ObjectsSurviveAVictimThatReturnsAtOnce, ForFuzzing(3), Nightly(),
+    Guards(
+        "files, locks and directories in different states are right on every node if a dead node mounts again before it is recovered")) {
+  FailoverPlan plan = long_plan(lab, 1);
+  plan.at_once = true;
+  plan.files = 51, plan.locks = 24, plan.directories = 13;
+  run_failover(lab, plain_volume(lab), plan, lab.seed());
 }
 
 }  // namespace failover_matrix_cases
