@@ -46,7 +46,7 @@ inline std::string verdict_of(const QuorumDecision& decision) {
 }
 
 /// Returns the decisions of the `heartbeating` nodes if the two sides of each cut have lost their
-/// connections.
+/// connections. The node numbers must ascend; see AnyAscendingShape().
 inline Verdicts verdicts_after_cuts(const NodeSet& heartbeating,
                                     const std::vector<std::pair<NodeSet, NodeSet>>& cuts) {
   Verdicts out;

@@ -26,7 +26,9 @@ inline void mount_used_disk(Lab& lab, const UsedDisk& disk) {
       // Lab time passes quickly while the node waits for a busy host to store these writes.
       600s);
   if (lab.has_o2cb()) lab.o2cb().start_heartbeat_everywhere(lab.nodes());
-  const std::string mount = lab.has_o2cb() ? o2cb_script::mount(0) : lab.stack().mount_script(0);
+  const std::string mount = lab.has_o2cb()
+                                ? o2cb_script::mount(0) + " " + read_only_mount_option(lab.topology())
+                                : lab.stack().mount_script(0);
   for (Node* node : lab.nodes())
     node->sh(fmt::format("{} -o {}", mount, equivalent_mount_options(lab, disk.mount_options)), 120s);
 }

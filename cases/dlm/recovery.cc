@@ -49,7 +49,7 @@ void kill_node_while_deleted_file_is_open(Lab& lab, const NodeSet& open_on, int 
   file.close();
 }
 
-LAB_CASE(Recovery, FileDeletedAndOpenOnTheDeadNode, OnFileSystem("ocfs2"),
+LAB_CASE(Recovery, FileDeletedAndOpenOnTheDeadNode, AnyShape("sparse"), OnFileSystem("ocfs2"),
          Guards("the space of a file that a dead node had deleted but still held open is freed")) {
   kill_node_while_deleted_file_is_open(lab, {3}, 3);
 }

@@ -37,21 +37,24 @@ struct Lock {
 /// left out. A master must also record a reference for each other node, or it may forget the lock.
 std::map<std::string, std::string> locks_mastered_by(Node& node, const std::string& domain) {
   std::map<std::string, std::string> out;
-  std::string name, references;
+  const NodeNumbers& numbers = node.plan().numbers;
+  std::string name;
+  NodeSet references;
   bool is_master = false;
   for (const std::string& line :
        split_lines(node.sh("cat /sys/kernel/debug/o2dlm/" + domain + "/locking_state"))) {
     const std::vector<std::string> fields = split_at(line, ',');
     if (line.starts_with("NAME:")) name = line.substr(5);
-    if (line.starts_with("LRES:")) is_master = fields.at(1) == std::to_string(node.number());
-    if (line.starts_with("RMAP:")) references = fmt::format("{} {}", line.substr(5), node.number());
+    if (line.starts_with("LRES:")) is_master = numbers.node_of(std::stoi(fields.at(1))) == node.number();
+    if (line.starts_with("RMAP:")) references = numbers.nodes_of(parse_nodes(line.substr(5)));
     if (!line.starts_with("LOCK:") || !is_master || name == "$RECOVERY") continue;
     // The fields are the version, the list, the mode, the mode of a conversion, and the node.
     const std::string& mode = fields.at(fields.at(1) == "1" ? 3 : 2);
     if (mode == "0") continue;
+    const int owner = numbers.node_of(std::stoi(fields.at(4)));
     out[name] += fmt::format("{}{}{} {}", out[name].empty() ? "" : ", ", fields[1] == "0" ? "" : "waiting ",
-                             mode == "3" ? "PR" : "EX", fields.at(4));
-    if (!contains(references, fields[4])) out[name] += " without a reference";
+                             mode == "3" ? "PR" : "EX", owner);
+    if (owner != node.number() && !references.contains(owner)) out[name] += " without a reference";
   }
   return out;
 }
@@ -222,7 +225,7 @@ class ContendedDomain {
 };
 
 LAB_CASE(
-    Remastering, WaitersKeepTheirPlace, OnStack("o2cb"), Until(Ready::heartbeat),
+    Remastering, WaitersKeepTheirPlace, AnyShape("reversed"), OnStack("o2cb"), Until(Ready::heartbeat),
     Guards(
         "when the master of a lock leaves or dies, a node that waits for its first grant or a conversion gets the lock and its value after the holder, and not before")) {
   ContendedDomain migrated(lab, "migrated", Departure::leaves);

@@ -24,7 +24,7 @@ LAB_CASE(
   expect_writable(lab);
 }
 
-LAB_CASE(Power, SyncedOverwriteOutlivesItsLoss, OnStack("o2cb"), Nodes(2),
+LAB_CASE(Power, SyncedOverwriteOutlivesItsLoss, AnyShape("reversed"), OnStack("o2cb"), Nodes(2),
          Guards("fdatasync flushes the disk also when the journal has nothing to commit")) {
   remount_with_write_barriers(lab);
   // The volume must be otherwise idle, because a later journal commit of any node would also flush the disk.

@@ -9,7 +9,7 @@ namespace o2lab {
 namespace file_recovery_cases {
 
 LAB_CASE(
-    FileRecovery, LastChangesToSharedFiles,
+    FileRecovery, LastChangesToSharedFiles, AnyShape("reversed"),
     Guards(
         "the survivors see the last changes that a dead node made to shared files: size, content, hard links, permissions and owner")) {
   // The node that creates a file becomes the master of its lock, so one of these locks loses its master.
@@ -71,7 +71,7 @@ void kill_and_recover_same_peer(Lab& lab, int deaths) {
 }
 
 LAB_CASE(
-    FileRecovery, SamePeerRecoversAgainAndAgain, Nodes(2),
+    FileRecovery, SamePeerRecoversAgainAndAgain, AnyShape("reversed"), Nodes(2),
     Guards(
         "a node that recovers the same peer repeatedly replays the current content of its journal, not a cached copy")) {
   kill_and_recover_same_peer(lab, 2);
@@ -110,7 +110,7 @@ class FlockProcess {
 };
 
 LAB_CASE(
-    FileRecovery, SharedLockWhoseMasterDies,
+    FileRecovery, SharedLockWhoseMasterDies, AnyShape("sparse"),
     Guards(
         "a node keeps its shared flock when the lock's master dies, no node gets the lock exclusively before it is released, and the next holder sees unsynced data")) {
   // The first node that requests a lock becomes its master.

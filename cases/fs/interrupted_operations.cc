@@ -146,7 +146,8 @@ class InterruptedOperations {
 };
 
 LAB_CASE(
-    FileRecovery, DeathInsideLongOperations, OnStack("o2cb"), NotOnStorage("4k"), Until(Ready::o2cb),
+    FileRecovery, DeathInsideLongOperations, AnyShape("reversed"), OnStack("o2cb"), NotOnStorage("4k"),
+    Until(Ready::o2cb),
     Guards(
         "when a node dies inside a truncate, hole punch, append, direct write or reflink, a survivor that had cached the file sees exactly the committed part")) {
   mount_used_disk(lab, {.block = 512, .mount_options = "localalloc=1,noatime"});

@@ -74,7 +74,7 @@ class NodeDeathAfterFileDeletion {
 };
 
 LAB_CASE(
-    SpaceRecovery, DeletedRightBeforeTheDeath, OnStack("o2cb"), Nodes(2),
+    SpaceRecovery, DeletedRightBeforeTheDeath, AnyShape("reversed"), OnStack("o2cb"), Nodes(2),
     Guards(
         "space that a dead node was about to free is freed exactly once: the survivor can fill the volume, and the node does not free that space again when it returns")) {
   NodeDeathAfterFileDeletion scenario(lab);
@@ -167,7 +167,7 @@ void kill_node_and_expect_quota_usage(Lab& lab, const std::map<int, std::pair<in
   }
 }
 
-LAB_CASE(SpaceRecovery, QuotasOfTheDead, Nodes(2), Until(Ready::heartbeat),
+LAB_CASE(SpaceRecovery, QuotasOfTheDead, AnyShape("shuffled"), Nodes(2), Until(Ready::heartbeat),
          FormattedBy("--fs-features=usrquota,grpquota"),
          Guards("quotas of users and groups count what a dead node had written and what it had deleted")) {
   // A node adds its changes to the global quota file periodically, and when it stops using an ID. Both would

@@ -13,7 +13,7 @@ namespace o2lab {
 namespace failover_cases {
 
 LAB_CASE(
-    Failover, DirtyJournalIsReplayedAndLocksAreGranted,
+    Failover, DirtyJournalIsReplayedAndLocksAreGranted, AnyShape(),
     Guards(
         "after a node dies with a dirty journal, every acknowledged write is there and its locks are granted to others")) {
   const auto writer = lab.append(lab.node(3), "/mnt/log3");

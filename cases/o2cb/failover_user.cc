@@ -19,7 +19,8 @@ void wait_for_console_line(Lab& lab, int node, const std::string& what, size_t p
 }
 
 LAB_CASE(
-    FailoverUser, KilledOfTwoIsRecoveredWhenItsLinkGoes, Nodes(2), UserMode(), Part("10"),
+    FailoverUser, KilledOfTwoIsRecoveredWhenItsLinkGoes, AnyShape("reversed"), Nodes(2), UserMode(),
+    Part("10"),
     Guards(
         "in user mode, a dead node is recovered only when its link is removed, and no acknowledged write is lost")) {
   const auto writer = lab.append(lab.node(2), "/mnt/log2");

@@ -40,10 +40,11 @@ LAB_CASE(
 }
 
 LAB_CASE(
-    Fencing, SplitOfTwoFencesTheHigherNumber, OnStack("o2cb"), Nodes(2),
+    Fencing, SplitOfTwoFencesTheHigherNumber, AnyShape(), OnStack("o2cb"), Nodes(2),
     Guards(
         "when two nodes lose each other, the one with the higher number fences itself and the other keeps working")) {
-  auto fence = lab.expect_fence(lab.node(2), Cause::quorum, quorum_window(lab));
+  Node& higher = lab.node(lab.topology().numbers.highest_of({1, 2}));
+  auto fence = lab.expect_fence(higher, Cause::quorum, quorum_window(lab));
   const Undo cut = lab.cut({1}, {2});
   fence.wait();
   expect_writable(lab);

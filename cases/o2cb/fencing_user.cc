@@ -19,7 +19,7 @@ void remove_own_membership_link(Lab& lab, int number) {
 }
 
 LAB_CASE(
-    FencingUser, OwnLinkRemovedUnderAMountResets, Nodes(2), UserMode(), Part("10"),
+    FencingUser, OwnLinkRemovedUnderAMountResets, AnyShape("reversed"), Nodes(2), UserMode(), Part("10"),
     Guards(
         "in user mode, removing the own link of a node with a mounted volume resets that node, and the other keeps working")) {
   const auto writer = lab.append(lab.node(2), "/mnt/log2");

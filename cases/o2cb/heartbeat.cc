@@ -39,7 +39,7 @@ LAB_CASE(Heartbeat, EveryNodeSeesEveryOther, OnStack("o2cb"), Until(Ready::o2cb)
   lab.o2cb().wait_connected(nodes, numbers_of(nodes), Deadline::in(lab.topology().idle_timeout + 10s));
 }
 
-LAB_CASE(Heartbeat, KilledNodeIsDeclaredDownInTime, OnStack("o2cb"),
+LAB_CASE(Heartbeat, KilledNodeIsDeclaredDownInTime, AnyShape("sparse"), OnStack("o2cb"),
          Guards("survivors declare a dead node down no earlier than its dead time, and soon after it")) {
   require_o2cb_events(lab.nodes());
   const HeartbeatRegion region = lab.heartbeat_region();
@@ -56,7 +56,8 @@ LAB_CASE(Heartbeat, KilledNodeIsDeclaredDownInTime, OnStack("o2cb"),
 }
 
 LAB_CASE(
-    Heartbeat, RemovedPeerIsStillDeclaredDown, OnStack("o2cb"), Nodes(2), Volumes(2), Until(Ready::heartbeat),
+    Heartbeat, RemovedPeerIsStillDeclaredDown, AnyAscendingShape("shuffled"), OnStack("o2cb"), Nodes(2),
+    Volumes(2), Until(Ready::heartbeat),
     Guards(
         "a peer that was removed from the configuration is declared down when it dies, even if one of its two regions has stopped since")) {
   require_o2cb_events(lab.nodes());
@@ -76,7 +77,7 @@ LAB_CASE(
   EXPECT_EQ(lab.o2cb().live_nodes(survivor), NodeSet{1});
 }
 
-LAB_CASE(Heartbeat, RegionOnDiskNamesTheMountedNodes, OnStack("o2cb"),
+LAB_CASE(Heartbeat, RegionOnDiskNamesTheMountedNodes, AnyShape(), OnStack("o2cb"),
          Guards("the heartbeat region on disk lists exactly the nodes that have the volume mounted")) {
   const HeartbeatRegion region = lab.heartbeat_region();
   const auto heartbeating_nodes = [&] {

@@ -189,7 +189,8 @@ LAB_CASE(
 }
 
 LAB_CASE(
-    Quorum, ResetConnectionIsLostAtOnce, OnStack("o2cb"), Nodes(2), Until(Ready::heartbeat),
+    Quorum, ResetConnectionIsLostAtOnce, AnyAscendingShape("sparse"), OnStack("o2cb"), Nodes(2),
+    Until(Ready::heartbeat),
     Guards(
         "a connection that is reset and cannot be re-established counts as lost at once, without waiting for the idle timeout")) {
   const Topology& topology = lab.topology();

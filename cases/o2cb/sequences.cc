@@ -30,7 +30,7 @@ void symlinks(CaseSpec& spec) {
 }
 
 LAB_CASE(
-    Nemesis, DiskFaultsFenceAtTheWriteTimeout, local_heartbeat, Nodes(3),
+    Nemesis, DiskFaultsFenceAtTheWriteTimeout, local_heartbeat, AnyAscendingShape("sparse"), Nodes(3),
     Guards(
         "a node fences itself exactly if its heartbeat fails for the write timeout, and its peers count the missed heartbeats correctly")) {
   run_fault_sequence(lab, R"(
@@ -48,7 +48,8 @@ LAB_CASE(
 }
 
 LAB_CASE(
-    Nemesis, OnlyAStallOfAllNodesExtendsTheWriteTimeout, local_heartbeat, Nodes(3),
+    Nemesis, OnlyAStallOfAllNodesExtendsTheWriteTimeout, local_heartbeat, AnyAscendingShape("sparse"),
+    Nodes(3),
     Guards(
         "the lowest live node extends the write timeout while all live nodes stall, but not for some of them or for I/O errors")) {
   run_fault_sequence(lab, R"(
@@ -62,7 +63,7 @@ LAB_CASE(
   )");
 }
 
-LAB_CASE(Nemesis, NodesJoinOnlyWithTheSameSettings, local_heartbeat, Nodes(3),
+LAB_CASE(Nemesis, NodesJoinOnlyWithTheSameSettings, local_heartbeat, AnyAscendingShape("sparse"), Nodes(3),
          Guards("a node connects only if it has the timeouts of its peers and is in their configuration")) {
   run_fault_sequence(lab, R"(
     set-threshold node1 --by 2s; set-idle-timeout node2 --by 2s; set-keepalive-delay node3 --by 1s
@@ -78,7 +79,7 @@ LAB_CASE(Nemesis, NodesJoinOnlyWithTheSameSettings, local_heartbeat, Nodes(3),
 }
 
 LAB_CASE(
-    Nemesis, LostConnectionsRecoverOrLeadToADecision, local_heartbeat, Nodes(3),
+    Nemesis, LostConnectionsRecoverOrLeadToADecision, local_heartbeat, AnyAscendingShape("sparse"), Nodes(3),
     Guards(
         "idle and reset connections recover without a quorum decision, and each lasting loss leads to exactly one")) {
   run_fault_sequence(lab, R"(
@@ -100,7 +101,7 @@ LAB_CASE(
 }
 
 LAB_CASE(
-    Nemesis, QuorumCountsOnlyLiveNodes, local_heartbeat, Nodes(5),
+    Nemesis, QuorumCountsOnlyLiveNodes, local_heartbeat, AnyAscendingShape("from-zero"), Nodes(5),
     Guards(
         "with five to two live nodes, the majority or the half with the lowest live node survives a split")) {
   run_fault_sequence(lab, R"(
@@ -152,7 +153,7 @@ LAB_CASE(
 }
 
 LAB_CASE(
-    Nemesis, OnlySymlinksDecideMembership, symlinks, Nodes(3), Volumes(2),
+    Nemesis, OnlySymlinksDecideMembership, symlinks, AnyShape("shuffled"), Nodes(3), Volumes(2),
     Guards(
         "in user mode, faults change no membership, a restarted node needs new links, and only the own link of a region in use fences a node")) {
   run_fault_sequence(lab, R"(

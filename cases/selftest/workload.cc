@@ -48,7 +48,7 @@ LAB_CASE(
 }
 
 LAB_CASE(
-    Workload, KillOfOneOfThree,
+    Workload, KillOfOneOfThree, AnyShape("reversed"),
     Guards(
         "a node that dies under load loses no acknowledged write, and its locks go to one survivor at a time")) {
   // Only on o2cb is this case in the selection lab-test, which has a budget of CPU time.

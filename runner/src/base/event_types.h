@@ -215,7 +215,7 @@ inline constexpr EventType kSbdMessageEffective{event_source::kSbd, "counts"};
 inline constexpr EventType kSshCommand{event_source::kSsh, "command"};
 
 // The serial console. A kernel report has the kind that name_of(ReportKind) returns.
-/// The node has printed a line.
+/// The node has printed a line. If the lab has translated node numbers in "text", "printed" has the original.
 inline constexpr EventType kConsoleLine{event_source::kConsole, "line"};
 /// The node has booted or has been resumed from a checkpoint.
 inline constexpr EventType kNodeReady{event_source::kConsole, "ready"};

@@ -142,6 +142,14 @@ std::vector<std::string> TomlReader::read_as_text(const char* path, TomlType typ
       read_boolean(path, truth);
       return {truth ? "true" : "false"};
     }
+    case TomlType::integer_list: {
+      std::string numbers;
+      const toml::array* array = node->as_array();
+      if (array == nullptr || !array->is_homogeneous<int64_t>())
+        fail_at(node->source(), path, "is not a list of whole numbers; write one like [1, 2]");
+      for (const toml::node& item : *array) numbers += fmt::format("{} ", *item.value<int64_t>());
+      return {numbers};
+    }
     case TomlType::list:
       break;
   }

@@ -11,7 +11,7 @@
 namespace o2lab {
 
 /// The form in which a TOML file has a value. A size and a time are strings with a unit.
-enum class TomlType { string, integer, boolean, size, time, list };
+enum class TomlType { string, integer, boolean, size, time, list, integer_list };
 
 /// Returns the bytes of "512M", "1.5 GiB" or "2 TB". All units are powers of 1024. Returns nothing unless the
 /// text is a whole number of MiB.

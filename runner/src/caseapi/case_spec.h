@@ -25,6 +25,9 @@ enum class Selection {
 };
 const char* name_of(Selection selection);
 
+/// The shapes of a cluster under which a case holds; see AnyShape().
+enum class ShapeFreedom { none, ascending, any };
+
 /// The suite of the cases that reproduce a kernel bug (cases/bugs/).
 inline constexpr const char* kBugSuite = "Bug";
 /// The suite of the tests of xfstests, which are cases only in a run with --xfstests.
@@ -86,6 +89,10 @@ struct CaseSpec {
   bool manual = false;                 ///< true for the cluster of `o2lab up`, which runs no case body
   std::vector<SettingValue> settings;  ///< the settings of a script and of the command line, in that order
   std::optional<Duration> time_limit;  ///< the time limit of a script or a reproducer; empty: its default
+  ShapeFreedom shape_freedom = ShapeFreedom::none;
+  std::string shape;              ///< the shape that the case or --shape demands, if any
+  std::string usual_shape;        ///< applies if neither `shape` nor the topology gives one
+  std::set<int> read_only_nodes;  ///< if empty, Topology::read_only_nodes applies
 
   bool reproduces_bug() const { return suite == kBugSuite; }
 };
@@ -210,6 +217,29 @@ inline CaseOption NotOnStorage(std::string name) {
 /// Selects the transport protocol of the kernel's DLM, "tcp" or "sctp".
 inline CaseOption DlmOver(std::string protocol) {
   return [protocol = std::move(protocol)](CaseSpec& s) { s.dlm_protocol = protocol; };
+}
+/// Declares that the case holds with any node numbers and without spare slots. It runs in the shape `usual`,
+/// unless --shape or the topology gives another. lab/docs/topologies.md lists the shapes.
+inline CaseOption AnyShape(std::string usual = {}) {
+  return [usual = std::move(usual)](CaseSpec& s) {
+    s.shape_freedom = ShapeFreedom::any;
+    s.usual_shape = usual;
+  };
+}
+/// Like AnyShape(), but the numbers are sorted, so that node 1 has the lowest.
+inline CaseOption AnyAscendingShape(std::string usual = {}) {
+  return [usual = std::move(usual)](CaseSpec& s) {
+    s.shape_freedom = ShapeFreedom::ascending;
+    s.usual_shape = usual;
+  };
+}
+/// Always runs the case in this shape.
+inline CaseOption InShape(std::string name) {
+  return [name = std::move(name)](CaseSpec& s) { s.shape = name; };
+}
+/// Makes the lab mount the volumes read-only on this node.
+inline CaseOption ReadOnlyOn(int node) {
+  return [node](CaseSpec& s) { s.read_only_nodes.insert(node); };
 }
 /// Leaves the case out of `make lab-test`. It runs in the nightly selection.
 inline CaseOption Nightly() {

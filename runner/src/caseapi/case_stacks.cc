@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "base/pattern.h"
 #include "base/strings.h"
+#include "caseapi/case_shapes.h"
 #include "caseapi/case_storage.h"
 #include "caseapi/series_parts.h"
 #include "caseapi/settings.h"
@@ -216,12 +217,14 @@ Topology topology_of_case(const CaseSpec& spec, const std::string& run_topology)
   topology.file_system = spec.file_system;
   if (!spec.dlm_protocol.empty()) topology.dlm_protocol = spec.dlm_protocol;
   append_mkfs_options(topology.format, spec.format);
-  apply_settings_to_topology(spec, topology);
   if (!spec.declaration_error.empty())
     fail(ErrorKind::input, "{}:{}: {}", spec.file, spec.line, spec.declaration_error);
-  topology.require(spec.requirements);
   if (const std::string error = stack_error(topology.stack, topology.file_system); !error.empty())
     fail(ErrorKind::input, "{}.{}: {}", spec.suite, spec.name, error);
+  choose_shape(spec, topology);
+  apply_settings_to_topology(spec, topology);
+  topology.require(spec.requirements);
+  complete_shape(spec, topology);
   reject_settings_of_other_stacks(spec, stack_of(topology));
   check_topology_against_stack(spec, topology);
   if (!spec.storage.empty()) topology.storage = spec.storage;

@@ -27,7 +27,15 @@ nlohmann::json expected_death_fields(Cause cause, Window window, const Topology&
 
 /// Returns whether `request` is a completed heartbeat write of `node`.
 bool is_heartbeat_write(const DiskRequest& request, const HeartbeatRegion& region, int node) {
-  return request.kind == DiskRequest::Kind::write && request.done() && region.slot_of(request.offset) == node;
+  return request.kind == DiskRequest::Kind::write && request.done() &&
+         region.slot_of(request.offset) == region.numbers.number_of(node);
+}
+
+HeartbeatBlock block_by_node(HeartbeatBlock block, const NodeNumbers& numbers) {
+  // A slot that was never written has the number 0.
+  if (block.checksum != 0 || block.node != 0) block.node = numbers.node_of(block.node);
+  block.slot = numbers.node_of(block.slot);
+  return block;
 }
 
 /// Returns the heartbeat region for a disk fault that selects or spares it.
@@ -135,7 +143,12 @@ O2cb& Lab::o2cb() {
 }
 
 Schedule Lab::make_schedule(int rounds) {
-  return use_schedule(o2lab::make_schedule(seed_, spec_.nodes, rounds));
+  Schedule schedule = o2lab::make_schedule(seed_, spec_.nodes, rounds);
+  // Of two nodes that lose each other, the one with the higher number is fenced.
+  for (ScheduleRound& round : schedule.rounds)
+    if (spec_.nodes == 2 && round.blow == FatalFault::isolation)
+      round.victim = topology().numbers.highest_of({1, 2});
+  return use_schedule(schedule);
 }
 
 Schedule Lab::use_schedule(const Schedule& own) {
@@ -343,8 +356,9 @@ Undo Lab::degrade_both_ways(const NodeSet& one, const NodeSet& other, const Link
 void Lab::add_nodes(Node& on, int first, int last) {
   for (int number = first; number <= last; ++number)
     on.sh(fmt::format(
-        "set -e; cd {0}/node; mkdir node{1}; cd node{1}; echo {2} > ipv4_port; echo {3} > ipv4_address; echo {1} > num",
-        o2cb_script::cluster_dir(topology()), number, o2cb_script::kPort, o2cb_script::address(number)));
+        "set -e; cd {0}/node; mkdir node{1}; cd node{1}; echo {2} > ipv4_port; echo {3} > ipv4_address; echo {4} > num",
+        o2cb_script::cluster_dir(topology()), number, o2cb_script::kPort, o2cb_script::address(number),
+        topology().numbers.number_of(number)));
 }
 
 void Lab::wait_until(const std::string& what, Duration limit, const WaitHub::Predicate& predicate) {
@@ -388,7 +402,11 @@ void Lab::expect_report(ReportKind kind, const std::string& text) {
 }
 
 std::vector<HeartbeatBlock> Lab::read_heartbeat(const HeartbeatRegion& region, int volume) {
-  return decode_heartbeat(cluster_.disk(volume).read(region.start_byte, region.bytes()), region.block_bytes);
+  std::vector<HeartbeatBlock> blocks =
+      decode_heartbeat(cluster_.disk(volume).read(region.start_byte, region.bytes()), region.block_bytes);
+  for (HeartbeatBlock& block : blocks) block = block_by_node(block, topology().numbers);
+  std::ranges::sort(blocks, {}, &HeartbeatBlock::slot);
+  return blocks;
 }
 
 std::optional<TimePoint> Lab::last_heartbeat_write(Node& node, const HeartbeatRegion& region,
@@ -405,7 +423,9 @@ std::optional<TimePoint> Lab::last_heartbeat_write(Node& node, const HeartbeatRe
 std::vector<HeartbeatWrite> Lab::heartbeat_writes_of(Node& node, int volume) {
   DiskLog log(cluster_.path(node.number(), volume).log_file());
   log.refresh();
-  return heartbeat_writes(log.requests(), heartbeat_region(volume));
+  std::vector<HeartbeatWrite> writes = heartbeat_writes(log.requests(), heartbeat_region(volume));
+  for (HeartbeatWrite& write : writes) write.block = block_by_node(write.block, topology().numbers);
+  return writes;
 }
 
 std::unique_ptr<Appender> Lab::append(Node& node, const std::string& file, Duration pause) {

@@ -86,7 +86,8 @@ class Undo {
 };
 
 /// The interface through which a case body controls its cluster. Node numbers start at 1, volume numbers at
-/// 0.
+/// 0. Under any shape, a node is the N of nodeN, also in events and heartbeat blocks. Only the output of a
+/// case's own commands has the numbers of Topology::numbers.
 class Lab {
  public:
   Lab(const CaseSpec& spec, Cluster& cluster, O2cb& o2cb, WaitHub& hub, EventLog& events, FenceOracle& oracle,

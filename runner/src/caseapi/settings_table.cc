@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/strings.h"
+#include "caseapi/case_shapes.h"
 #include "caseapi/series_parts.h"
 #include "caseapi/setting_values.h"
 #include "caseapi/settings.h"
@@ -99,6 +100,48 @@ void set_cluster_name(const SettingValue& value, Topology& out) {
         value,
         fmt::format("\"{}\" is not 1 to 16 letters and digits, as the on-disk format requires", value.text));
   out.cluster = value.text;
+}
+
+/// Splits a list at blanks and commas.
+std::vector<SettingValue> items_of_list(SettingValue list) {
+  std::ranges::replace(list.text, ',', ' ');
+  std::vector<SettingValue> items;
+  for (const std::string& word : split_words(list.text)) items.push_back({list.name, word, list.place});
+  if (items.empty()) reject_setting(list, "the value is missing");
+  return items;
+}
+
+void set_node_numbers(const SettingValue& value, Topology& out) {
+  if (value.text == "imported") return;  // see complete_shape()
+  std::vector<int> numbers;
+  for (const SettingValue& item : items_of_list(value)) {
+    numbers.push_back(number_of(item, 0, kMaxNodeNumber));
+    if (std::ranges::count(numbers, numbers.back()) > 1)
+      reject_setting(value, fmt::format("two nodes have the number {}: give each its own", numbers.back()));
+  }
+  out.numbers = NodeNumbers(numbers);
+  out.shape.clear();
+}
+
+/// Parses "node2 node3" or "2 3".
+template <class TopologyOrCase>
+void set_read_only_nodes(const SettingValue& value, TopologyOrCase& out) {
+  out.read_only_nodes.clear();
+  for (SettingValue item : items_of_list(value)) {
+    if (item.text.starts_with("node")) item.text.erase(0, 4);
+    out.read_only_nodes.insert(number_of(item, 1, 16));
+  }
+}
+
+/// An option applies to all cases of a run, so it changes only those that hold under any shape.
+void set_case_shape(const SettingValue& value, CaseSpec& out) {
+  std::vector<std::string> choices = shape_names();
+  choices.emplace_back(value.is_in_header ? "any" : kRandomShape);
+  const std::string name = choice_of(value, choices);
+  if (name == "any")
+    out.shape_freedom = ShapeFreedom::any;
+  else if (value.is_in_header || out.manual || out.shape_freedom != ShapeFreedom::none)
+    out.shape = name;
 }
 
 void set_dlm_protocol(const SettingValue& value, Topology& out) {
@@ -215,6 +258,21 @@ const std::vector<Setting>& all_settings() {
        .to_topology = [](const SettingValue& v, Topology& t) { t.spare_nodes = number_of(v, 0, 15); },
        .default_text = "0",
        .mistake = kAnyValue},
+      {.name = "Shape",
+       .option = "--shape",
+       .help =
+           "Node numbers and slots, for the cases that hold under any shape: plain, from-zero, sparse, reversed or shuffled. With random, the seed of the run selects one",
+       .to_case = set_case_shape,
+       .mistake = "[-a-z]+"},
+      {.name = "Numbers",
+       .option = "--numbers",
+       .toml_key = "cluster.numbers",
+       .toml_type = TomlType::integer_list,
+       .help =
+           "The numbers of node1, node2, ... in o2cb or corosync: 0,64,254. With imported, those of the topology's cluster.conf or corosync.conf. Not for C++ cases",
+       .to_topology = set_node_numbers,
+       .only_scripts = true,
+       .mistake = "[-0-9, ]+"},
       {.name = "Stack",
        .toml_key = "cluster.stack",
        .to_topology = [](const SettingValue& v, Topology& t) { t.stack = stack_name_of(v); },
@@ -310,6 +368,17 @@ const std::vector<Setting>& all_settings() {
        .typical = kWholeNumberValue},
       topology_setting("disk.slots", TomlType::integer,
                        [](const SettingValue& v, Topology& t) { t.slots = number_of(v, 1, 255); }),
+      {.name = "SpareSlots",
+       .toml_key = "disk.spare_slots",
+       .toml_type = TomlType::integer,
+       .to_topology = [](const SettingValue& v, Topology& t) { t.spare_slots = number_of(v, 0, 254); },
+       .mistake = kAnyValue},
+      {.name = "ReadOnly",
+       .toml_key = "disk.read_only",
+       .toml_type = TomlType::integer_list,
+       .to_topology = set_read_only_nodes<Topology>,
+       .to_case = set_read_only_nodes<CaseSpec>,
+       .mistake = "(node|[-0-9, ])+"},
       {.name = "Format",
        .option = "--format",
        .toml_key = "disk.format",

@@ -18,8 +18,8 @@ constexpr Duration kTimeToCatchUp = 3 * O2cbTimeouts::heartbeat_period;
 StallAllowance::StallAllowance(Lab& lab, int node, int peer) : lab_(lab) {
   lab.record().tolerate_reports(kHungTaskTitle);
   if (!lab.has_disk_heartbeat()) return;
-  for (const PossibleFence& fence :
-       fences_during_stall(lab.topology().timeouts(), numbers_of(lab.survivors()), node, peer))
+  for (const PossibleFence& fence : fences_during_stall(
+           lab.topology().timeouts(), numbers_of(lab.survivors()), node, peer, lab.topology().numbers))
     permissions_.push_back(lab.oracle().permit_death(
         fence.node, fence.is_by_quorum ? Cause::quorum : Cause::disk_timeout, Clock::now() + fence.earliest));
 }

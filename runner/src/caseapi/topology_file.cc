@@ -8,6 +8,7 @@
 #include "base/paths.h"
 #include "base/toml_reader.h"
 #include "base/user_text.h"
+#include "caseapi/case_shapes.h"
 #include "caseapi/settings.h"
 #include "stack/corosync_import.h"
 #include "stack/o2cb_import.h"
@@ -42,12 +43,21 @@ void check_related_keys(const TomlReader& in, const Topology& out) {
   if (out.slots < out.nodes)
     in.fail_at_key("disk.slots", "{} slots cannot hold {} nodes; use at least {}", out.slots, out.nodes,
                    out.nodes);
-  // OCFS2_MIN_JOURNAL_SIZE is 4 MiB per slot; the other 32 MiB are for the allocators and some data.
-  const uint64_t min_size = (32ULL << 20) + static_cast<uint64_t>(out.slots) * (4ULL << 20);
-  if (out.disk_size < min_size)
-    in.fail_at_key("disk.size",
-                   "\"{}\" cannot hold the journals of {} slots; use at least \"{} MiB\" or fewer slots",
-                   format_toml_size(out.disk_size), out.slots, min_size >> 20);
+  if (const std::string error = journal_space_error(out); !error.empty())
+    in.fail_at_key("disk.size", "{}", error);
+}
+
+void check_shape_keys(const TomlReader& in, const Topology& out) {
+  if (in.has("cluster.numbers") && std::ssize(out.numbers.listed()) != out.nodes)
+    in.fail_at_key("cluster.numbers", "{} numbers for {} nodes; give each node one number",
+                   out.numbers.listed().size(), out.nodes);
+  if (const std::string error = node_numbers_error(out, out.nodes); !error.empty())
+    in.fail_at_key("cluster.numbers", "{}", error);
+  if (out.spare_slots && in.has("disk.slots"))
+    in.fail_at_key("disk.spare_slots", "disk.slots sets the slots too; remove one of the two keys");
+  if (out.read_only_nodes.upper_bound(out.nodes) != out.read_only_nodes.end())
+    in.fail_at_key("disk.read_only", "there is no node{}; use the N of node1 to node{}",
+                   *out.read_only_nodes.rbegin(), out.nodes);
 }
 
 }  // namespace
@@ -77,6 +87,7 @@ Topology parse_topology(std::string_view text, const fs::path& display_path) {
   if (!in.has("disk.slots")) out.slots = std::max(out.slots, out.nodes);
   imply_stack_needs(out);
   check_related_keys(in, out);
+  check_shape_keys(in, out);
   return out;
 }
 
@@ -88,6 +99,7 @@ Topology load_topology(const fs::path& file) {
     out.name = out.cluster;
     out.converted_toml = imported->toml;
     out.warnings = imported->warnings;
+    out.imported_numbers = imported->numbers;
     return out;
   }
   std::error_code error;

@@ -48,7 +48,8 @@ std::string firing_text(const TriggerTable::Entry& entry) {
 TriggerEngine::TriggerEngine(Lab& lab, bool is_disabled)
     : lab_(lab),
       is_disabled_(is_disabled),
-      table_(lab.cluster().size(), [this](size_t index) { on_fire(index); }) {
+      table_(
+          lab.cluster().size(), [this](size_t index) { on_fire(index); }, lab.topology().numbers) {
   if (is_disabled_) return;
   lab_.cluster().network().set_frame_filter([this](int from, Frame frame) {
     const std::lock_guard lock(mutex_);

@@ -12,6 +12,7 @@
 #include "base/supervisor.h"
 #include "base/valid_text.h"
 #include "caseapi/case_library.h"
+#include "caseapi/case_shapes.h"
 #include "cli/remote_host.h"
 #include "cli/selection.h"
 #include "cli/with_option.h"
@@ -98,6 +99,7 @@ void normalize_run_options(RunOptions& run, CommandLine& line, bool supports_rem
     line.args.insert(std::find(line.args.begin(), line.args.end(), "--"),
                      {"--seed", std::to_string(run.seed)});
   }
+  name_drawn_shape(line.args, run.seed);
   std::vector<std::string> argv = line.args;
   argv.insert(argv.begin(), line.program);
   run.command = shell_line(argv);

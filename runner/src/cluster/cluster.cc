@@ -37,6 +37,7 @@ NodePlan node_plan(const ClusterPlan& plan, int number) {
   for (const std::string& parameter : plan.topology.requirements.cmdline)
     node.extra_cmdline += (node.extra_cmdline.empty() ? "" : " ") + parameter;
   node.record = plan.record;
+  node.numbers = plan.topology.numbers;
   if (plan.topology.host_power) node.power_socket = HostPower::socket(plan.runtime_dir, number);
   return node;
 }

@@ -9,6 +9,8 @@
 #include <span>
 #include <vector>
 
+#include "base/node_numbers.h"
+
 namespace o2lab {
 
 /// The location of a volume's heartbeat region. Configfs shows it in the region's attributes start_block,
@@ -17,6 +19,7 @@ struct HeartbeatRegion {
   uint64_t start_byte = 0;  ///< counted from the start of the disk, which may precede that of the volume
   uint32_t block_bytes = 512;
   uint32_t blocks = 0;
+  NodeNumbers numbers = {};  ///< a node writes to the slot with its number; not stored
 
   /// Returns the slot that contains the byte `offset`, or nothing if the offset is outside the region.
   std::optional<int> slot_of(uint64_t offset) const;

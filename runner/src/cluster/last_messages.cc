@@ -34,7 +34,7 @@ std::vector<std::string> recover_last_messages(Domain* domain, const NodePlan& p
   };
   std::vector<std::string> console;
   for (const Event& event : events.since(0, is_console_line))
-    console.push_back(event.fields.value("text", ""));
+    console.push_back(event.fields.value("printed", event.fields.value("text", "")));
   std::vector<std::string> out = lines_not_printed(tail, console);
   if (!out.empty())
     std::ofstream(plan.console_log, std::ios::app)

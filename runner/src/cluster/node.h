@@ -14,6 +14,7 @@
 
 #include "base/event_log.h"
 #include "base/fd.h"
+#include "base/node_numbers.h"
 #include "base/wait.h"
 #include "cluster/tcp_port.h"
 #include "console/clock_pinger.h"
@@ -55,6 +56,7 @@ struct NodePlan {
   std::vector<Disk> disks;
   fs::path cluster_socket;  ///< the socket of the node's cluster network interface
   bool cluster_listens = false;
+  NodeNumbers numbers;  ///< translate the kernel's messages for the timeline
 };
 
 /// The files of a saved node.
@@ -91,6 +93,7 @@ class Node {
   Node(const Node&) = delete;
   Node& operator=(const Node&) = delete;
 
+  /// Returns the N of nodeN. Topology::numbers has the number by which the cluster stack knows the node.
   int number() const { return plan_.number; }
   EventLog& events() const { return *services_.events; }
   std::string name() const { return fmt::format("node{}", plan_.number); }

@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "cluster/line_probe_files.h"
 #include "cluster/node.h"
+#include "console/renumbering.h"
 #include "console/syslog_line.h"
 #include "console/trace_line.h"
 
@@ -24,7 +25,7 @@ void Node::set_line_probes() {
 }
 
 void Node::handle_trace_line(const StampedLine& line) {
-  if (const auto parsed = parse_trace_line(line.text)) {
+  if (auto parsed = parse_trace_line(line.text)) {
     if (const std::optional<SyslogLine> logged = parse_syslog_line(line.text))
       return services_.events->add(
           line.at, number(), event_type::kSyslogLine,
@@ -33,6 +34,7 @@ void Node::handle_trace_line(const StampedLine& line) {
       return;
     if (constexpr std::string_view probe = "o2line_"; parsed->event.starts_with(probe))
       return append_to_line_probe_log(plan_, fmt::format("hit {}\n", parsed->event.substr(probe.size())));
+    renumber_trace_line(*parsed, plan_.numbers);
     nlohmann::json fields = parsed->fields;
     fields["guest_s"] = parsed->guest_seconds;
     services_.events->add(Event{line.at, number(), event_source::kTrace, parsed->event, std::move(fields)});

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "cluster/topology.h"
 
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
@@ -28,6 +30,23 @@ void Topology::require(const Requirements& more) {
   if (more.cpus > 0) vcpus = more.cpus;
   if (more.memory > 0) memory = more.memory;
   if (more.disk_size > 0) disk_size = more.disk_size;
+}
+
+std::string describe_shape(const Topology& topology) {
+  std::vector<std::string> parts;
+  if (!topology.numbers.listed().empty())
+    parts.push_back(fmt::format("node numbers {}", fmt::join(topology.numbers.listed(), " ")));
+  if (topology.spare_slots == 0) parts.emplace_back("no spare slots");
+  if (!topology.read_only_nodes.empty())
+    parts.push_back(fmt::format("read-only on node{}", fmt::join(topology.read_only_nodes, " node")));
+  if (parts.empty()) return "";
+  return fmt::format("{}{}", topology.shape.empty() ? "" : topology.shape + ": ", fmt::join(parts, ", "));
+}
+
+std::string read_only_mount_option(const Topology& topology) {
+  if (topology.read_only_nodes.empty()) return "";
+  return fmt::format("$(case $(hostname) in (node{}) echo -o ro;; esac) ",
+                     fmt::join(topology.read_only_nodes, "|node"));
 }
 
 std::string node_address(int node) {
@@ -64,6 +83,9 @@ void to_json(nlohmann::json& out, const Topology& t) {
   if (t.requirements != Requirements()) out["requirements"] = requirements_as_text(t.requirements);
   if (t.storage != Topology().storage) out["disk"]["storage"] = t.storage;
   if (t.spare_nodes > 0) out["cluster"]["spare_nodes"] = t.spare_nodes;
+  if (!t.numbers.listed().empty()) out["cluster"]["numbers"] = t.numbers.listed();
+  if (t.spare_slots) out["disk"]["spare_slots"] = *t.spare_slots;
+  if (!t.read_only_nodes.empty()) out["disk"]["read_only"] = t.read_only_nodes;
   if (t.stack == Topology().stack) return;
   out["cluster"]["stack"] = t.stack;
   out["disk"]["file_system"] = t.file_system;

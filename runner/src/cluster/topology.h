@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <nlohmann/json_fwd.hpp>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -12,6 +13,7 @@
 
 #include "base/clock.h"
 #include "base/fd.h"
+#include "base/node_numbers.h"
 #include "cluster/requirements.h"
 #include "model/timeouts.h"
 
@@ -29,6 +31,9 @@ enum class HeartbeatMode {
 };
 const char* name_of(HeartbeatMode mode);
 
+/// The highest node ID of corosync's transport knet.
+inline constexpr int kMaxNodeNumber = 65535;
+
 /// A cluster as described by a file in lab/. load_topology() checks that all values are in range. The default
 /// values are those of three-node.toml.
 struct Topology {
@@ -45,6 +50,9 @@ struct Topology {
   std::string stack = "o2cb";   ///< [cluster] stack: o2cb, dlm or another name in stacks()
   /// [cluster] spare_nodes: this many of the last nodes are unknown to the others, and mount nothing
   int spare_nodes = 0;
+  NodeNumbers numbers;  ///< [cluster] numbers: the numbers by which o2cb or corosync knows the nodes
+  std::vector<int> imported_numbers;  ///< the numbers in `file`, if that is a cluster.conf or corosync.conf
+  std::string shape;  ///< the name of the shape that has set `numbers` and `spare_slots`, if any
   FenceMethod fence_method = FenceMethod::reset;
   HeartbeatMode heartbeat_mode = HeartbeatMode::disk;  ///< set by the case, not by the file
 
@@ -60,8 +68,11 @@ struct Topology {
 
   uint64_t disk_size = 512ULL << 20;  ///< [disk] size: bytes of each volume, 64 MiB..16 TiB, whole MiB
   int volumes = 1;                    ///< [disk] volumes: shared disks, 1..4
-  int slots = 4;       ///< [disk] slots: node slots of each volume, nodes..255 (OCFS2_MAX_SLOTS)
-  std::string format;  ///< [disk] format: extra mkfs options, such as "-b 1024 -C 65536"
+  int slots = 4;  ///< [disk] slots: node slots of each volume, nodes..255 (OCFS2_MAX_SLOTS)
+  /// [disk] spare_slots: if set, `slots` is this much more than the number of nodes that a case starts
+  std::optional<int> spare_slots;
+  std::set<int> read_only_nodes;      ///< [disk] read_only: the nodes that mount the volumes read-only
+  std::string format;                 ///< [disk] format: extra mkfs options, such as "-b 1024 -C 65536"
   std::string file_system = "ocfs2";  ///< [disk] file_system: one of StackRow::file_systems
   std::string storage = "plain";      ///< [disk] storage: a set-up of storage/storage.h
   std::string gfs2_name;              ///< the name of volume 0 in its GFS2 lock table; empty: volume0
@@ -109,6 +120,13 @@ struct Topology {
 
 /// Returns a one-line error if `options` is not a valid Topology::format, and otherwise an empty string.
 std::string format_error(const std::string& options);
+
+/// Describes how a cluster differs from nodes that are numbered from 1, have spare slots and can all write:
+/// "node numbers 0 64 254, no spare slots". Returns an empty string if it does not.
+std::string describe_shape(const Topology& topology);
+
+/// Returns shell words and a blank for a mount command, which make it read-only on the read-only nodes.
+std::string read_only_mount_option(const Topology& topology);
 
 /// Returns the address of a node on the cluster Ethernet, 10.77.0.N.
 std::string node_address(int node);

@@ -59,8 +59,8 @@ class TriggerTable {
   };
 
   /// `on_fire` gets the index of an entry, before the frame or the write is decided.
-  TriggerTable(int nodes, std::function<void(size_t)> on_fire)
-      : nodes_(nodes), on_fire_(std::move(on_fire)) {}
+  TriggerTable(int nodes, std::function<void(size_t)> on_fire, NodeNumbers numbers = {})
+      : nodes_(nodes), on_fire_(std::move(on_fire)), decoder_(std::move(numbers)) {}
 
   size_t add(const ArmedFault& fault);
   const std::deque<Entry>& entries() const { return entries_; }

@@ -22,7 +22,7 @@ struct NodeMembershipView {
   std::set<std::string> mounted;  ///< the block devices that the node has mounted
 };
 
-NodeMembershipView parse_membership_view(const std::string& text) {
+NodeMembershipView parse_membership_view(const std::string& text, const NodeNumbers& numbers) {
   NodeMembershipView view;
   for (const std::string& line : split_lines(text)) {
     std::istringstream words(line);
@@ -42,11 +42,11 @@ NodeMembershipView parse_membership_view(const std::string& text) {
       std::string name;
       words >> name;
       std::getline(words, rest);
-      view.domains[name] = parse_nodes(rest);
+      view.domains[name] = numbers.nodes_of(parse_nodes(rest));
       continue;
     }
     std::getline(words, rest);
-    (keyword == "live" ? view.live : view.connected) = parse_nodes(rest);
+    (keyword == "live" ? view.live : view.connected) = numbers.nodes_of(parse_nodes(rest));
   }
   return view;
 }
@@ -186,11 +186,12 @@ std::string path_mismatch_error(const std::string& path, const std::map<int, Tre
 
 }  // namespace
 
-NodeComparisonResult compare_membership_views(const std::map<int, std::string>& outputs) {
+NodeComparisonResult compare_membership_views(const std::map<int, std::string>& outputs,
+                                              const NodeNumbers& numbers) {
   std::map<int, NodeMembershipView> views;
   size_t domains = 0;
   for (const auto& [node, text] : outputs) {
-    views[node] = parse_membership_view(text);
+    views[node] = parse_membership_view(text, numbers);
     domains += views[node].domains.size();
   }
   const bool is_complete = std::ranges::all_of(

@@ -5,6 +5,8 @@
 #include <map>
 #include <string>
 
+#include "base/node_numbers.h"
+
 namespace o2lab {
 
 /// Result of comparing the output of several nodes.
@@ -21,7 +23,8 @@ struct NodeComparisonResult {
 /// Every node that reports a domain is a member of it. Each member must have all members in its domain map,
 /// see their heartbeat and be connected to them. Each mounted volume needs a domain. A kernel that does not
 /// show its connections has the line "connections-unknown".
-NodeComparisonResult compare_membership_views(const std::map<int, std::string>& outputs);
+NodeComparisonResult compare_membership_views(const std::map<int, std::string>& outputs,
+                                              const NodeNumbers& numbers = {});
 
 /// Whether the mtime and ctime of regular files must be the same on all nodes. The times of other file types
 /// are always compared.

@@ -53,7 +53,8 @@ void audit_membership_views_agree(AuditResult& result, Cluster& cluster, WaitHub
       [&] {
         const NodeComparisonResult views = compare_membership_views(
             run_on_running_nodes(cluster, "the query of the membership",
-                                 stack_of(cluster.topology()).views_script, query_timeout(until)));
+                                 stack_of(cluster.topology()).views_script, query_timeout(until)),
+            cluster.topology().numbers);
         result.looked_at = views.summary_of_compared_items;
         result.missing_evidence = views.missing_evidence;
         return PredicateResult{views.mismatches.empty(), views.mismatches};

@@ -168,7 +168,8 @@ AuditResult audit_capture(const AuditContext& context,
             .outcome = AuditResult::Outcome::skip,
             .looked_at = "the network was not recorded",
             .findings = {}};
-  AuditResult out = audit(capture, [&](const auto& visit) { read_dlm_capture(capture, visit); });
+  AuditResult out =
+      audit(capture, [&](const auto& visit) { read_dlm_capture(capture, visit, context.topology.numbers); });
   if (!context.timeline([](const Event& event) { return event.is(event_type::kCaptureFailed); }).empty()) {
     out.missing_evidence = "the capture is incomplete";
     if (out.findings.empty()) out.outcome = AuditResult::Outcome::skip;

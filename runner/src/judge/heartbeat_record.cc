@@ -62,6 +62,7 @@ nlohmann::ordered_json heartbeat_json(int node, int volume, const HeartbeatRegio
                              {"block_bytes", region.block_bytes},
                              {"writes", nlohmann::ordered_json::array()},
                              {"gaps", nlohmann::ordered_json::array()}};
+  if (const int number = region.numbers.number_of(node); number != node) out["number"] = number;
   for (const HeartbeatWrite& write : writes) {
     nlohmann::ordered_json one{{"t_ns", to_ns(write.at)}};
     one["latency_ns"] = write.finished ? nlohmann::ordered_json((*write.finished - write.at).count())

@@ -89,7 +89,7 @@ UnusedLockObjects query_unused_objects(Cluster& cluster) {
   });
   if (std::ranges::any_of(dumps, [](const auto& entry) { return entry.second.is_cut_off(); }))
     return {.inconclusive_reason = "too many locks are in use"};
-  return stack_of(cluster.topology()).o2cb ? find_unused_o2dlm_objects(dumps)
+  return stack_of(cluster.topology()).o2cb ? find_unused_o2dlm_objects(dumps, cluster.topology().numbers)
                                            : find_unused_dlm_objects(dumps);
 }
 

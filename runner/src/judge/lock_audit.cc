@@ -89,10 +89,10 @@ void compare_lock_domain(const std::map<int, DomainDump>& nodes, LockStateCompar
 
 }  // namespace
 
-LockStateComparison compare_lock_dumps(const std::vector<std::string>& dumps) {
+LockStateComparison compare_lock_dumps(const std::vector<std::string>& dumps, const NodeNumbers& numbers) {
   std::map<std::string, std::map<int, DomainDump>> domains;
   for (const std::string& text : dumps)
-    for (const DomainDump& dump : parse_lock_dump(text)) domains[dump.name][dump.node] = dump;
+    for (const DomainDump& dump : parse_lock_dump(text, numbers)) domains[dump.name][dump.node] = dump;
   LockStateComparison out;
   for (const auto& entry : domains) compare_lock_domain(entry.second, out);
   return out;
@@ -107,7 +107,7 @@ LockStateComparison lasting_lock_problems(Cluster& cluster, WaitHub& hub, Deadli
     on_each(cluster.running_nodes(), [&](Node& node) {
       dumps.at(static_cast<size_t>(node.number() - 1)) = node.run(kLockDumpScript, 60s).out;
     });
-    LockStateComparison now = compare_lock_dumps(dumps);
+    LockStateComparison now = compare_lock_dumps(dumps, cluster.topology().numbers);
     // A recovery can end with a new problem, which only a fresh start sees.
     const auto is_recovery = [](const LockProblem& problem) { return problem.kind == kEndlessRecovery; };
     if (std::ranges::any_of(lasting.problems, is_recovery) && std::ranges::none_of(now.problems, is_recovery))

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "base/node_numbers.h"
 #include "base/wait.h"
 
 namespace o2lab {
@@ -28,7 +29,8 @@ struct LockStateComparison {
 
 /// Each dump is the output of one node: dlm_state and locking_state of each domain, from debugfs. A domain is
 /// left out unless its nodes agree that exactly they are its members.
-LockStateComparison compare_lock_dumps(const std::vector<std::string>& dumps);
+LockStateComparison compare_lock_dumps(const std::vector<std::string>& dumps,
+                                       const NodeNumbers& numbers = {});
 
 /// Returns the problems that all comparisons until the deadline have in common. The dumps are not atomic, so
 /// a single comparison may show a lock on its way between two nodes.

@@ -48,7 +48,7 @@ struct UnusedLockObjects {
   void add_slab_surplus(int node, const LockObjectDump& dump, const std::string& cache, size_t known);
 };
 
-UnusedLockObjects find_unused_o2dlm_objects(const LockObjectDumps& dumps);
+UnusedLockObjects find_unused_o2dlm_objects(const LockObjectDumps& dumps, const NodeNumbers& numbers = {});
 UnusedLockObjects find_unused_dlm_objects(const LockObjectDumps& dumps);
 
 }  // namespace o2lab

@@ -39,7 +39,7 @@ std::vector<NodeLine> node_lines(const std::vector<Event>& events) {
       out.push_back(
           {event.at, event.node, event.fields.value("program", ""), event.fields.value("text", "")});
     if (!event.is(event_type::kConsoleLine)) continue;
-    const std::string raw = event.fields.value("text", "");
+    const std::string raw = event.fields.value("printed", event.fields.value("text", ""));
     const ConsoleLine line = parse_console_line(raw);
     const std::string text(line.body.substr(0, line.body.find_last_not_of(" \r") + 1));
     if (text.empty() || is_noise_of_lab(text)) continue;

@@ -36,6 +36,17 @@ void parse_resource_line(const std::string& line, DumpedResource& resource) {
     resource.locks.push_back(lock);
 }
 
+void translate_numbers_to_nodes(DomainDump& domain, const NodeNumbers& numbers) {
+  domain.node = numbers.node_of(domain.node);
+  domain.members = numbers.nodes_of(domain.members);
+  domain.recovering = numbers.nodes_of(domain.recovering);
+  for (auto& [name, resource] : domain.resources) {
+    resource.master = numbers.node_of(resource.master);
+    resource.referring_nodes = numbers.nodes_of(resource.referring_nodes);
+    for (DumpedLock& lock : resource.locks) lock.node = numbers.node_of(lock.node);
+  }
+}
+
 }  // namespace
 
 bool DumpedResource::has_lock(const DumpedLock& lock) const {
@@ -43,7 +54,7 @@ bool DumpedResource::has_lock(const DumpedLock& lock) const {
       locks, [&](const DumpedLock& one) { return one.node == lock.node && one.cookie == lock.cookie; });
 }
 
-std::vector<DomainDump> parse_lock_dump(const std::string& text) {
+std::vector<DomainDump> parse_lock_dump(const std::string& text, const NodeNumbers& numbers) {
   constexpr size_t kNearlyOnePage = 4000;
   std::vector<DomainDump> out;
   std::string name;
@@ -63,6 +74,7 @@ std::vector<DomainDump> parse_lock_dump(const std::string& text) {
     if (!name.empty() && (resource_bytes += line.size() + 1) > kNearlyOnePage) domain.has_cut_resource = true;
     if (line.empty() && !name.empty()) domain.resources.emplace(std::exchange(name, ""), resource);
   }
+  for (DomainDump& domain : out) translate_numbers_to_nodes(domain, numbers);
   return out;
 }
 

@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "base/node_numbers.h"
+
 namespace o2lab {
 
 struct DumpedLock {
@@ -39,6 +41,6 @@ struct DomainDump {
 };
 
 /// `text` has both files of each domain of one node, dlm_state first.
-std::vector<DomainDump> parse_lock_dump(const std::string& text);
+std::vector<DomainDump> parse_lock_dump(const std::string& text, const NodeNumbers& numbers = {});
 
 }  // namespace o2lab

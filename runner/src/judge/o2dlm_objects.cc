@@ -12,7 +12,7 @@ namespace o2lab {
 
 namespace {
 
-/// One domain, by o2cb's number of the node.
+/// One domain, by node.
 struct DomainOnNode {
   DomainDump dump;
   std::string uuid;
@@ -106,13 +106,13 @@ std::string o2dlm_inconclusive_reason(const O2dlmDomain& domain) {
 
 }  // namespace
 
-UnusedLockObjects find_unused_o2dlm_objects(const LockObjectDumps& dumps) {
+UnusedLockObjects find_unused_o2dlm_objects(const LockObjectDumps& dumps, const NodeNumbers& numbers) {
   UnusedLockObjects out;
   std::map<std::string, O2dlmDomain> domains;
   for (const auto& [node, sections] : dumps) {
     size_t resources = 0, locks = 0, mles = 0;
     for (const auto& [uuid, text] : sections.with_prefix("o2dlm"))
-      for (const DomainDump& dump : parse_lock_dump(text)) {
+      for (const DomainDump& dump : parse_lock_dump(text, numbers)) {
         resources += dump.resource_count;
         mles += dump.mle_count;
         for (const auto& entry : dump.resources) locks += entry.second.locks.size();

@@ -111,13 +111,14 @@ std::string ClusterSettings::setup() const {
 }
 
 std::string ClusterSettings::text() const {
+  const std::string shape_note = shape.empty() ? "" : ", shape " + shape;
   if (!other_stack.empty())
-    return fmt::format("{}, {}, {}", topology, format_count_with_noun(nodes, "node"), setup());
+    return fmt::format("{}, {}, {}{}", topology, format_count_with_noun(nodes, "node"), setup(), shape_note);
   return fmt::format(
       "{}, {}, {} mode, dead after {} samples of {} s, o2net idle {} s, keepalive {} s, reconnect {} s{}",
       topology, format_count_with_noun(nodes, "node"), mode, dead_threshold, to_seconds(heartbeat_period),
       to_seconds(idle_timeout), to_seconds(keepalive_delay), to_seconds(reconnect_delay),
-      storage_note(*this));
+      storage_note(*this) + shape_note);
 }
 
 ClusterSettings cluster_settings(const Topology& topology, int nodes) {
@@ -132,7 +133,9 @@ ClusterSettings cluster_settings(const Topology& topology, int nodes) {
           topology.reconnect_delay,
           stack.settings == nullptr ? "" : stack.settings(topology),
           stack.name,
-          topology.storage == Topology().storage ? "" : topology.storage};
+          topology.storage == Topology().storage ? "" : topology.storage,
+          describe_shape(topology),
+          topology.numbers.listed()};
 }
 
 const char* CaseResult::label(const Finding& finding) const {

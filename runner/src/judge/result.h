@@ -131,8 +131,10 @@ struct ClusterSettings {
   /// The settings as text if the cluster stack is not o2cb, in which case the heartbeat and o2net fields do
   /// not apply. It is empty for o2cb.
   std::string other_stack{};
-  std::string stack_name{};  ///< name of the cluster stack; empty in the results of older releases
-  std::string storage{};     ///< name of the storage set-up; empty for the plain one
+  std::string stack_name{};    ///< name of the cluster stack; empty in the results of older releases
+  std::string storage{};       ///< name of the storage set-up; empty for the plain one
+  std::string shape{};         ///< see describe_shape()
+  std::vector<int> numbers{};  ///< the numbers of node1, node2, …; empty if node N has the number N
   bool operator==(const ClusterSettings&) const = default;
   /// File system, stack and timeouts: "ocfs2 on o2cb, heartbeat threshold 31, idle timeout 30 s".
   std::string setup() const;

@@ -134,6 +134,8 @@ void to_json(json& out, const ClusterSettings& c) {
   if (!c.other_stack.empty()) out["stack"] = c.other_stack;
   if (!c.stack_name.empty()) out["stack_name"] = c.stack_name;
   if (!c.storage.empty()) out["storage"] = c.storage;
+  if (!c.shape.empty()) out["shape"] = c.shape;
+  if (!c.numbers.empty()) out["numbers"] = c.numbers;
 }
 void from_json(const json& in, ClusterSettings& c) {
   const auto ms = [&](const char* key) { return std::chrono::milliseconds(in.value(key, int64_t{0})); };
@@ -148,6 +150,8 @@ void from_json(const json& in, ClusterSettings& c) {
   c.other_stack = in.value("stack", "");
   c.storage = in.value("storage", "");
   c.stack_name = in.value("stack_name", "");
+  c.shape = in.value("shape", "");
+  c.numbers = in.value("numbers", std::vector<int>());
 }
 
 void to_json(json& out, const CaseResult& c) {

@@ -42,16 +42,17 @@ struct HeartbeatSlotRead {
 
 /// Recorded reads and writes of one volume's heartbeat region.
 struct HeartbeatRegionIo {
-  /// the writes to each heartbeat slot, in the order in which they reached the disk
+  /// the writes to the heartbeat slot of each node, in the order in which they reached the disk
   std::map<int, std::vector<HeartbeatSlotWrite>> beats;
   /// the successful reads of the heartbeat region, by reading node
   std::map<int, std::vector<DiskRequest>> reads;
   HeartbeatRegion region;
 
-  /// Returns the reads of the heartbeat block `slot` by the node `reader`, oldest first.
-  std::vector<HeartbeatSlotRead> reads_of(int reader, int slot) const {
+  /// Returns the reads of the heartbeat block of `node` by the node `reader`, oldest first.
+  std::vector<HeartbeatSlotRead> reads_of(int reader, int node) const {
     std::vector<HeartbeatSlotRead> out;
-    const uint64_t block = region.start_byte + static_cast<uint64_t>(slot) * region.block_bytes;
+    const uint64_t block =
+        region.start_byte + static_cast<uint64_t>(region.numbers.number_of(node)) * region.block_bytes;
     if (const auto found = reads.find(reader); found != reads.end())
       for (const DiskRequest& read : found->second)
         if (read.offset <= block && block + region.block_bytes <= read.offset + read.length)
@@ -68,8 +69,9 @@ HeartbeatRegionIo collect_heartbeat_region_io(const DiskRecord& record, int volu
     if (path.second != volume) continue;
     for (const HeartbeatWrite& write : heartbeat_writes(requests, region))
       if (write.good() && write.checksum_ok)
-        out.beats[write.block.slot].push_back({*write.finished, write.block.sequence, write.block.generation,
-                                               std::chrono::milliseconds(write.block.dead_ms)});
+        out.beats[region.numbers.node_of(write.block.slot)].push_back(
+            {*write.finished, write.block.sequence, write.block.generation,
+             std::chrono::milliseconds(write.block.dead_ms)});
     for (const DiskRequest& request : requests)
       if (request.kind == DiskRequest::Kind::read && request.done() &&
           request.offset < region.start_byte + region.bytes() &&

@@ -4,13 +4,15 @@
 
 #include <set>
 
+#include "base/node_numbers.h"
+
 namespace o2lab {
 
 struct QuorumDecision {
   bool fences = false;
   int connected = 0;
   int heartbeating = 0;
-  int lowest = 0;  ///< the lowest number of a heartbeating node
+  int lowest = 0;  ///< the heartbeating node with the lowest number
 
   bool is_tie() const { return connected * 2 == heartbeating; }
   bool operator==(const QuorumDecision&) const = default;
@@ -19,11 +21,11 @@ struct QuorumDecision {
 /// A heartbeating node stays up if it is connected to more than half of the heartbeating nodes, or to exactly
 /// half of them including the lowest. `connected` includes `node`.
 inline QuorumDecision decide_quorum(int node, const std::set<int>& heartbeating,
-                                    const std::set<int>& connected) {
+                                    const std::set<int>& connected, const NodeNumbers& numbers = {}) {
   QuorumDecision out{.connected = static_cast<int>(connected.size()),
                      .heartbeating = static_cast<int>(heartbeating.size())};
   if (!heartbeating.contains(node)) return out;
-  out.lowest = *heartbeating.begin();
+  out.lowest = numbers.lowest_of(heartbeating);
   out.fences = out.is_tie() ? !connected.contains(out.lowest) : out.connected * 2 < out.heartbeating;
   return out;
 }

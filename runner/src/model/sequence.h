@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/node_numbers.h"
 #include "model/timeouts.h"
 
 namespace o2lab::model {
@@ -39,6 +40,7 @@ struct ClusterShape {
   /// The write timeout starts as soon as a region is steady, a wrong checksum in the own block does not
   /// restart it, and a lost write does not extend it. If this is false, the kernel may behave either way.
   bool has_write_timeout_fixes = false;
+  NodeNumbers numbers = {};  ///< their order decides ties, negotiations and who connects
 
   Numbers all_nodes() const { return {(2ULL << nodes) - 2}; }
   Numbers all_regions() const { return {(1ULL << regions) - 1}; }

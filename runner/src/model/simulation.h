@@ -78,6 +78,9 @@ class Simulation {
   void receive_negotiation_message(SimulatedNode& node, int peer, const Segment& segment);
 
   // simulation_o2net.cc
+  bool has_higher_number(int one, int other) const {
+    return shape_.numbers.number_of(one) > shape_.numbers.number_of(other);
+  }
   void schedule_connect(SimulatedNode& node, int peer);
   void connect(SimulatedNode& node, int peer);
   void accept(SimulatedNode& node, int peer, int socket);

@@ -18,7 +18,8 @@ void Simulation::schedule_connect(SimulatedNode& node, int peer) {
 /// After an error, the next attempt waits for Timer::connect_expiry, unless the connection was idle.
 void Simulation::connect(SimulatedNode& node, int peer) {
   PeerState& state = node.peers[peer];
-  if (node.number < peer || state.socket != 0 || (state.has_error && !state.is_idle)) return;
+  if (has_higher_number(peer, node.number) || state.socket != 0 || (state.has_error && !state.is_idle))
+    return;
   state.last_attempt = now_;
   state.socket = ++last_unique_number_;
   state.has_error = false;
@@ -47,7 +48,7 @@ void Simulation::check_handshake(SimulatedNode& node, int peer) {
   if (state.linked_boot == 0) state.linked_boot = nodes_[peer].boot;
   if (shape_.membership == Membership::symlinks && state.linked_boot != nodes_[peer].boot)
     return close(node, peer, false);
-  log(node, node.number > peer ? LogMessage::connected : LogMessage::accepted);
+  log(node, has_higher_number(node.number, peer) ? LogMessage::connected : LogMessage::accepted);
   state.is_connected = true;
   state.is_idle = false;
   node.timers.cancel(Timer::connect_expiry, peer);

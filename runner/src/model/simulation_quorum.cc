@@ -54,8 +54,8 @@ void Simulation::make_quorum_decision(SimulatedNode& node) {
     node.quorum.is_decision_pending = true;
     return;
   }
-  const QuorumDecision decision =
-      decide_quorum(node.number, elements_of(node.live()), elements_of(node.quorum.connected));
+  const QuorumDecision decision = decide_quorum(node.number, elements_of(node.live()),
+                                                elements_of(node.quorum.connected), shape_.numbers);
   if (decision.fences) return fence(node, kByQuorum);
   observe({Topic::quorum_kept, node.number}, quorum_value(decision.connected, decision.heartbeating));
 }

@@ -34,7 +34,7 @@ void Simulation::negotiate(SimulatedNode& node, int region) {
   state.is_negotiation_due = state.recipients.any();
   // A disk that returns errors has failed, and has not merely stalled.
   if (state.is_negotiation_due || state.has_last_heartbeat_failed || node.live().none()) return;
-  const int lowest = *elements_of(node.live()).begin();
+  const int lowest = shape_.numbers.lowest_of(elements_of(node.live()));
   state.is_approving = lowest == node.number;
   if (!state.is_approving || !state.stalled_nodes[lowest]) log(node, LogMessage::stalled);
   if (!state.is_approving) {
@@ -52,7 +52,7 @@ void Simulation::negotiate(SimulatedNode& node, int region) {
 /// Each message waits for its connection and for its answer, and so holds up the following ones.
 void Simulation::send_negotiation_messages(SimulatedNode& node, int region) {
   RegionState& state = node.regions[region];
-  for (const int peer : elements_of(state.recipients)) {
+  for (const int peer : shape_.numbers.sorted(elements_of(state.recipients))) {
     if (!node.peers[peer].has_error) {
       if (node.peers[peer].is_connected && !std::exchange(state.awaits_answer, true))
         send(node, peer,

@@ -4,6 +4,7 @@
 
 #include <vector>
 
+#include "base/node_numbers.h"
 #include "model/timeouts.h"
 
 namespace o2lab {
@@ -19,6 +20,7 @@ struct PossibleFence {
 /// With a `peer`, the connection between `node` and `peer` stalls. With 0, any task of `node` stalls, which
 /// may stop its heartbeat or all of its connections. One other node may leave or die meanwhile.
 std::vector<PossibleFence> fences_during_stall(const O2cbTimeouts& timeouts,
-                                               const std::set<int>& heartbeating, int node, int peer);
+                                               const std::set<int>& heartbeating, int node, int peer,
+                                               const NodeNumbers& numbers = {});
 
 }  // namespace o2lab

@@ -29,14 +29,16 @@ nlohmann::json step_to_json(const StepRecord& step, const ClusterShape& shape) {
                                shape.has_membership_series};
   // Recordings of kernels without these fixes have no such entry.
   if (shape.has_write_timeout_fixes) shape_json.push_back(true);
-  return {{"shape", shape_json},
-          {"timeouts",
-           {timeouts.dead_threshold, timeouts.idle_timeout / 1ms, timeouts.keepalive_delay / 1ms,
-            timeouts.reconnect_delay / 1ms, timeouts.hz}},
-          {"length", step.length / 1ms},
-          {"changes", changes},
-          {"heartbeats", heartbeats},
-          {"observations", observations}};
+  nlohmann::json out = {{"shape", shape_json},
+                        {"timeouts",
+                         {timeouts.dead_threshold, timeouts.idle_timeout / 1ms,
+                          timeouts.keepalive_delay / 1ms, timeouts.reconnect_delay / 1ms, timeouts.hz}},
+                        {"length", step.length / 1ms},
+                        {"changes", changes},
+                        {"heartbeats", heartbeats},
+                        {"observations", observations}};
+  if (!shape.numbers.listed().empty()) out["numbers"] = shape.numbers.listed();
+  return out;
 }
 
 ClusterShape shape_from_json(const nlohmann::json& json) {
@@ -47,7 +49,8 @@ ClusterShape shape_from_json(const nlohmann::json& json) {
           {timeouts[0], time_of(timeouts[1]), time_of(timeouts[2]), time_of(timeouts[3]), timeouts[4]},
           shape[3],
           shape[4],
-          shape.size() > 5 && shape[5].get<bool>()};
+          shape.size() > 5 && shape[5].get<bool>(),
+          NodeNumbers(json.value("numbers", std::vector<int>()))};
 }
 
 StepRecord step_from_json(const nlohmann::json& json) {

@@ -58,7 +58,8 @@ model::ClusterShape shape_of(Lab& lab) {
           .has_membership_series = std::ranges::all_of(lab.nodes(), has_series),
           .has_write_timeout_fixes = is_fixed("write-timeout-armed-late") &&
                                      is_fixed("own-checksum-unchecked") &&
-                                     is_fixed("negotiation-ignores-lost-writes")};
+                                     is_fixed("negotiation-ignores-lost-writes"),
+          .numbers = topology.numbers};
 }
 
 Finding finding_of(const std::vector<model::Disagreement>& disagreements, TimePoint step_began) {
@@ -145,8 +146,8 @@ bool is_healthy_and_unmounted(Lab& lab, Node& node) {
   if (!node.running() || node.run("grep -q ' ocfs2 ' /proc/mounts").ok()) return false;
   for (int volume = 0; volume < lab.spec().volumes; ++volume)
     if (parse_nodes(
-            node.run(fmt::format("cat /sys/kernel/debug/o2hb/{}/livenodes", lab.o2cb().uuid(volume))).out) !=
-        all)
+            node.run(fmt::format("cat /sys/kernel/debug/o2hb/{}/livenodes", lab.o2cb().uuid(volume))).out,
+            lab.topology()) != all)
       return false;
   return lab.o2cb().connected_nodes(node).size() + 1 == all.size();
 }

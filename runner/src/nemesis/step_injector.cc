@@ -117,7 +117,7 @@ class StepInjector {
     }
   }
 
-  static std::string peer_command(const Action& action, int self) {
+  std::string peer_command(const Action& action, int self) const {
     std::string out = "set -e\n";
     if (action.verb == Verb::remove_peer)
       out += "for region in heartbeat/*/; do [ ! -d \"$region\" ] || exit 0; done\n";
@@ -126,8 +126,9 @@ class StepInjector {
           action.verb == Verb::remove_peer
               ? fmt::format("[ ! -d node/node{0} ] || rmdir node/node{0}\n", peer)
               : fmt::format(
-                    "[ -d node/node{0} ] || (mkdir node/node{0}; cd node/node{0}; echo {1} >ipv4_port; echo {2} >ipv4_address; echo {0} >num)\n",
-                    peer, o2cb_script::kPort, o2cb_script::address(peer));
+                    "[ -d node/node{0} ] || (mkdir node/node{0}; cd node/node{0}; echo {1} >ipv4_port; echo {2} >ipv4_address; echo {3} >num)\n",
+                    peer, o2cb_script::kPort, o2cb_script::address(peer),
+                    lab_.topology().numbers.number_of(peer));
     return out;
   }
 

@@ -95,10 +95,10 @@ std::vector<Observation> StepObserver::read_final_state(Node& node) try {
       files)));
   for (size_t i = 0; i < out.size(); ++i) {
     const Topic topic = out[i].subject.topic;
-    for (const int number : parse_nodes(lines.at(i)))
+    for (const int number : parse_nodes(lines.at(i), lab_.topology()))
       if (topic == Topic::quorum_regions || topic == Topic::failed_regions)
         ++out[i].value;
-      else  // No node has the number 0, so that bit stands for any node that does not exist.
+      else  // There is no node0, so that bit stands for any node that does not exist.
         out[i].value |= 1 << (number <= model::kMaxNodes ? number : 0);
   }
   lab_.wait_event("the trace of " + node.name(), before, 30s, [&](const Event& event) {

@@ -16,7 +16,8 @@ namespace {
 
 class DlmCaptureReader {
  public:
-  explicit DlmCaptureReader(const std::function<void(const DlmWireEvent&)>& visit) : visit_(visit) {}
+  DlmCaptureReader(const std::function<void(const DlmWireEvent&)>& visit, const NodeNumbers& numbers)
+      : visit_(visit), numbers_(numbers) {}
 
   void add_frame(TimePoint at, Frame frame, std::string_view comment) {
     constexpr uint8_t kProtocolSctp = 132;
@@ -124,7 +125,8 @@ class DlmCaptureReader {
       const size_t length = dlm_packet_length(rest);
       if (length > rest.size()) break;
       DlmWireEvent event = event_of(DlmWireEvent::Kind::packet, sender);
-      event.error = length == 0 ? "its header is invalid" : dlm_packet_error(rest.first(length), event.from);
+      event.error = length == 0 ? "its header is invalid"
+                                : dlm_packet_error(rest.first(length), numbers_.number_of(event.from));
       if (event.error.empty()) {
         event.packet = parse_dlm_packet(rest.first(length)).value_or(DlmPacket());
         event.digest = std::hash<std::string_view>()({reinterpret_cast<const char*>(rest.data()), length});
@@ -155,6 +157,7 @@ class DlmCaptureReader {
   void emit(DlmWireEvent::Kind kind, const End& sender) { visit_(event_of(kind, sender)); }
 
   const std::function<void(const DlmWireEvent&)>& visit_;
+  const NodeNumbers& numbers_;
   std::map<std::pair<End, End>, Connection> connections_;
   int connection_count_ = 0;
   // The frame that is being read.
@@ -165,8 +168,9 @@ class DlmCaptureReader {
 
 }  // namespace
 
-void read_dlm_capture(const fs::path& file, const std::function<void(const DlmWireEvent&)>& visit) {
-  DlmCaptureReader reader(visit);
+void read_dlm_capture(const fs::path& file, const std::function<void(const DlmWireEvent&)>& visit,
+                      const NodeNumbers& numbers) {
+  DlmCaptureReader reader(visit, numbers);
   read_pcapng(file, [&](int64_t lab_ns, Frame frame, std::string_view comment) {
     reader.add_frame(from_ns(lab_ns), frame, comment);
   });

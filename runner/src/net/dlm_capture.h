@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/fd.h"
+#include "base/node_numbers.h"
 #include "net/dlm_packet.h"
 
 namespace o2lab {
@@ -33,6 +34,7 @@ struct DlmWireEvent {
 };
 
 /// Calls `visit` for each event, in the order of the capture.
-void read_dlm_capture(const fs::path& file, const std::function<void(const DlmWireEvent&)>& visit);
+void read_dlm_capture(const fs::path& file, const std::function<void(const DlmWireEvent&)>& visit,
+                      const NodeNumbers& numbers = {});
 
 }  // namespace o2lab

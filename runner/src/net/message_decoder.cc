@@ -33,7 +33,9 @@ std::vector<ClusterMessage> MessageDecoder::add_frame(Frame frame) {
     const size_t length = protocol->packet_length(rest);
     if (length > rest.size()) break;
     if (auto message = length > 0 ? protocol->decode(rest.first(length)) : std::nullopt) {
-      // The last byte of an address is the number of the node.
+      if (const auto dead = message->fields.find("dead"); dead != message->fields.end())
+        dead->second = std::to_string(numbers_.node_of(std::stoi(dead->second)));
+      // The last byte of an address is the N of nodeN.
       message->from = static_cast<int>(segment->source_address & 0xff);
       message->to = static_cast<int>(segment->destination_address & 0xff);
       message->begin = stream.next - static_cast<uint32_t>(rest.size());

@@ -4,6 +4,7 @@
 
 #include <tuple>
 
+#include "base/node_numbers.h"
 #include "net/byte_stream.h"
 #include "net/cluster_message.h"
 #include "net/tcp_segment.h"
@@ -14,6 +15,9 @@ namespace o2lab {
 /// merges, reorders or repeats the data.
 class MessageDecoder {
  public:
+  MessageDecoder() = default;
+  explicit MessageDecoder(NodeNumbers numbers) : numbers_(std::move(numbers)) {}
+
   /// Returns the messages that this frame completes. Corrupted frames and those of other protocols are
   /// ignored.
   std::vector<ClusterMessage> add_frame(Frame frame);
@@ -21,6 +25,7 @@ class MessageDecoder {
  private:
   void pair_with_request(ClusterMessage& message);
 
+  NodeNumbers numbers_;
   std::map<TcpStream, ByteStream> streams_;
   /// The fields of the requests without a reply, by sender, receiver and ID.
   std::map<std::tuple<int, int, uint32_t>, std::map<std::string, std::string>> open_requests_;

@@ -16,16 +16,17 @@ namespace {
 /// Collects from a heartbeat.json, by node, the times of the heartbeat writes that reached the disk. The file
 /// either has a "writes" array per node with times in "t_ns", or is a flat list of writes with times in
 /// "asked_ns".
-void add_heartbeat_writes(const nlohmann::json& in, int node, std::map<int, std::vector<TimePoint>>& out) {
+void add_heartbeat_writes(const nlohmann::json& in, int node, int number,
+                          std::map<int, std::vector<TimePoint>>& out) {
   if (!in.is_array()) return;
   for (const auto& one : in) {
     if (!one.is_object()) continue;
     if (one.contains("error") || (one.contains("latency_ns") && one["latency_ns"].is_null())) continue;
     const int writer = one.value("node", node);
-    if (one.contains("writes")) add_heartbeat_writes(one["writes"], writer, out);
+    const int slot = one.value("number", one.value("node", number));
+    if (one.contains("writes")) add_heartbeat_writes(one["writes"], writer, slot, out);
     for (const char* key : {"t_ns", "asked_ns"})
-      if (writer > 0 && one.contains(key) && one[key].is_number_integer() &&
-          one.value("slot", writer) == writer)
+      if (writer > 0 && one.contains(key) && one[key].is_number_integer() && one.value("slot", slot) == slot)
         out[writer].push_back(from_ns(one[key].get<int64_t>()));
   }
 }
@@ -41,7 +42,7 @@ void collect_heartbeats_and_console_logs(const RunResult& run, const fs::path& r
       extras.console_log_paths[c.folder()][node] = dir / fmt::format("node{}.console", node);
     try {
       auto& beats = extras.heartbeats[c.folder()];
-      add_heartbeat_writes(try_parse_json(read_file_or_empty(dir / "heartbeat.json")), 0, beats);
+      add_heartbeat_writes(try_parse_json(read_file_or_empty(dir / "heartbeat.json")), 0, 0, beats);
       for (auto& [node, times] : beats) {
         for (TimePoint& at : times) at += case_files_clock_offset(run, c.folder());
         std::sort(times.begin(), times.end());

@@ -2,7 +2,9 @@
 // The tables of RunHistory with the findings of each case and the kernel of each run. They need no new schema
 // version, because older releases can ignore them.
 #include "base/parse_json.h"
+#include "base/strings.h"
 #include "base/valid_text.h"
+#include "caseapi/case_shapes.h"
 #include "judge/bug_effects.h"
 #include "judge/unchecked_metrics.h"
 #include "report/history.h"
@@ -26,6 +28,10 @@ CREATE TABLE IF NOT EXISTS main.kernels(run TEXT PRIMARY KEY REFERENCES runs(id)
 void RunHistory::add_details(int64_t case_id, const CaseResult& result, const RunResult& run) {
   nlohmann::json details{{"seed", result.seed}};
   add_accel_and_clock(details, result.accel_and_clock);
+  if (result.cluster && contains(run.command, " --shape ")) {
+    const size_t colon = result.cluster->shape.find(':');
+    details["shape"] = colon == std::string::npos ? kPlainShape : result.cluster->shape.substr(0, colon);
+  }
   if (result.verdict == Verdict::fail) details["findings"] = findings_to_store(result);
   if (!result.known_bugs.empty()) details["known_bugs"] = result.known_bugs;
   if (!result.retry_reasons.empty()) details["retry_reasons"] = result.retry_reasons;
@@ -55,6 +61,7 @@ void RunHistory::read_details(std::vector<StoredCase>& cases) {
       one.has_details = true;
       one.seed = details.value("seed", one.seed);
       if (details.contains("accel")) one.accel_and_clock = accel_and_clock_in(details);
+      one.shape = details.value("shape", "");
       one.findings = details.value("findings", one.findings);
       one.known_bugs = details.value("known_bugs", one.known_bugs);
       one.retry_reasons = details.value("retry_reasons", one.retry_reasons);

@@ -27,9 +27,10 @@ struct CapturedMessage {
 };
 
 /// Returns the messages near `center`. A reply that has passed the switch is folded into its request.
-std::vector<CapturedMessage> read_messages_near(const fs::path& capture, TimePoint center) {
+std::vector<CapturedMessage> read_messages_near(const fs::path& capture, TimePoint center,
+                                                const NodeNumbers& numbers) {
   constexpr size_t kMaxMessagesOnEachSide = 5000;
-  MessageDecoder decoder;
+  MessageDecoder decoder(numbers);
   std::deque<CapturedMessage> all;
   size_t later = 0;
   read_pcapng(capture, [&](int64_t lab_ns, Frame frame, std::string_view comment) {
@@ -130,7 +131,8 @@ std::vector<ChartRow> message_chart(const fs::path& capture, const CaseResult& r
     }
     if (kills) victims.insert(event.node);
   }
-  const std::vector<CapturedMessage> messages = read_messages_near(capture, death.value_or(failed_at));
+  const std::vector<CapturedMessage> messages = read_messages_near(
+      capture, death.value_or(failed_at), NodeNumbers(result.cluster.value_or(ClusterSettings()).numbers));
   if (messages.empty() || messages.front().at > failed_at) return {};
   for (const CapturedMessage& one : messages) {
     if (one.at > failed_at) break;

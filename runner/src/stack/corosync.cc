@@ -77,7 +77,8 @@ NodeSet Corosync::members_of(Node& node) {
       node.run(
               "corosync-cmapctl -b runtime.members. | sed -n 's/^runtime[.]members[.]\\([0-9]*\\)[.]status .*= joined$/\\1/p' | tr '\\n' ' '",
               kCommandTimeout)
-          .out);
+          .out,
+      cluster_.topology());
 }
 
 }  // namespace o2lab

@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/strings.h"
 #include "base/valid_text.h"
+#include "cluster/topology.h"
 #include "stack/corosync_options.h"
 #include "stack/o2cb_import.h"
 
@@ -104,6 +105,17 @@ int corosync_token_ms(const CorosyncLine& line) {
   return token;
 }
 
+/// Returns nothing unless each node has an ID of its own that the lab's corosync can use.
+std::vector<int> corosync_node_ids(const CorosyncFile& in) {
+  std::vector<int> ids;
+  for (const CorosyncLine& line : in.lines)
+    if (const int id = parse_number<int>(line.value).value_or(0); line.key == "nodelist.node.nodeid" &&
+                                                                  id > 0 && id <= kMaxNodeNumber &&
+                                                                  std::ranges::count(ids, id) == 0)
+      ids.push_back(id);
+  return ids.size() == in.nodes ? ids : std::vector<int>();
+}
+
 void convert_corosync_file(const CorosyncFile& in, ImportedCluster& out) {
   if (in.nodes > kMaxImportedNodes)
     fail(ErrorKind::input,
@@ -132,6 +144,7 @@ void convert_corosync_file(const CorosyncFile& in, ImportedCluster& out) {
       out.warnings.push_back(fmt::format("{}: the lab ignores {}", line.place, to_truncated_line(line.key)));
     }
   }
+  out.numbers = corosync_node_ids(in);
   size_t nodes = in.nodes;
   if (nodes == 0) {
     // A cluster with multicast needs no list of nodes.

@@ -39,8 +39,9 @@ bool is_gfs2(const Topology& topology) {
 std::string dlm_mount_script(const Topology& topology, int volume) {
   if (!is_gfs2(topology)) return o2cb_script::mount_with_options(topology, volume);
   // GFS2 needs -o acl to match OCFS2, which enables ACLs by default.
-  return fmt::format("mkdir -p {1} && mount -t gfs2 -o {2} {0} {1}", o2cb_script::device(volume),
-                     o2cb_script::mount_point(volume), topology.requirements.mount_options("acl"));
+  return fmt::format("mkdir -p {1} && mount -t gfs2 -o {2} {3}{0} {1}", o2cb_script::device(volume),
+                     o2cb_script::mount_point(volume), topology.requirements.mount_options("acl"),
+                     read_only_mount_option(topology));
 }
 
 /// The parsed output of `dlm_tool status`.
@@ -64,8 +65,9 @@ std::optional<DlmControldStatus> query_dlm_controld(Node& node) {
     std::string what, state;
     int number = 0;
     if (!(words >> what >> number >> state)) continue;
-    if (what == "node" && state == "M") status.members.insert(number);
-    if (what == "fence") status.to_fence.insert(number);
+    const int peer = node.plan().numbers.node_of(number);
+    if (what == "node" && state == "M") status.members.insert(peer);
+    if (what == "fence") status.to_fence.insert(peer);
   }
   return status;
 }
@@ -103,8 +105,10 @@ class DlmStack : public ClusterStack {
   NodeSet members(Node& node, int volume) override {
     const std::string name =
         is_gfs2(topology()) ? gfs2_name_of(topology(), volume) : parts_.o2cb.uuid(volume);
-    return parse_nodes(node.sh(
-        fmt::format("cd /sys/kernel/config/dlm/cluster/spaces/{}/nodes 2>/dev/null && echo *; :", name)));
+    return parse_nodes(
+        node.sh(
+            fmt::format("cd /sys/kernel/config/dlm/cluster/spaces/{}/nodes 2>/dev/null && echo *; :", name)),
+        topology());
   }
 
   std::optional<int> dropped_in(const Event& event) const override {
@@ -143,7 +147,7 @@ std::string dlm_conf(const ClusterPlan& plan) {
       "enable_startup_fencing=0\npost_join_delay={}\nprotocol={}\n\ndevice power /usr/sbin/fence_o2lab action=off\n",
       kPostJoinDelay / 1s, plan.topology.dlm_protocol);
   for (int node = 1; node <= plan.nodes; ++node)
-    text += fmt::format("connect power node={0} port=node{0}\n", node);
+    text += fmt::format("connect power node={} port=node{}\n", plan.topology.numbers.number_of(node), node);
   return text;
 }
 

@@ -16,6 +16,7 @@ struct ImportedCluster {
   fs::path file;  ///< the first of the files
   std::string toml;
   std::vector<std::string> warnings;  ///< what the topology does not take from the files
+  std::vector<int> numbers = {};      ///< the node numbers in the order of the file, if each node has one
 };
 
 /// Returns the lines without comments, and without the indentation and the quoting of a mail.

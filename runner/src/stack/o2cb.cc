@@ -21,6 +21,10 @@ NodeSet parse_nodes(const std::string& text) {
   return out;
 }
 
+NodeSet parse_nodes(const std::string& text, const Topology& topology) {
+  return topology.numbers.nodes_of(parse_nodes(text));
+}
+
 NodeSet numbers_of(const std::vector<Node*>& nodes) {
   NodeSet out;
   for (const Node* node : nodes) out.insert(node->number());
@@ -158,11 +162,11 @@ void O2cb::mount_with_running_heartbeat(const std::vector<Node*>& nodes) {
 }
 
 NodeSet O2cb::live_nodes(Node& node) {
-  return parse_nodes(node.sh("cat /sys/kernel/debug/o2hb/livenodes"));
+  return parse_nodes(node.sh("cat /sys/kernel/debug/o2hb/livenodes"), cluster_.topology());
 }
 
 NodeSet O2cb::connected_nodes(Node& node) {
-  NodeSet out = parse_nodes(node.sh("cat /sys/kernel/debug/o2net/connected_nodes"));
+  NodeSet out = parse_nodes(node.sh("cat /sys/kernel/debug/o2net/connected_nodes"), cluster_.topology());
   out.erase(node.number());
   return out;
 }
@@ -174,7 +178,7 @@ NodeSet O2cb::domain_map(Node& node, const std::string& name, int volume) {
   const std::string key = fmt::format("\n{}:", name);
   const size_t at = state.find(key);
   if (at == std::string::npos) fail(ErrorKind::infra, "{}: {} has no {}", node.name(), file, name);
-  return parse_nodes(state.substr(at + key.size()));
+  return parse_nodes(state.substr(at + key.size()), cluster_.topology());
 }
 
 void wait_view(WaitHub& hub, const std::string& what, const std::vector<Node*>& viewers, Deadline deadline,
@@ -222,7 +226,11 @@ void O2cb::wait_domain(const std::vector<Node*>& viewers, const NodeSet& expecte
 }
 
 void O2cb::set_known_regions(const std::map<int, HeartbeatRegion>& regions) {
-  for (const auto& known : regions) heartbeat_regions_.get(known.first, [&](int) { return known.second; });
+  for (const auto& known : regions) {
+    HeartbeatRegion region = known.second;
+    region.numbers = cluster_.topology().numbers;
+    heartbeat_regions_.get(known.first, [&](int) { return region; });
+  }
 }
 
 HeartbeatRegion O2cb::heartbeat_region(Node& node, int volume) {
@@ -230,7 +238,7 @@ HeartbeatRegion O2cb::heartbeat_region(Node& node, int volume) {
     const std::string dir =
         fmt::format("{}/heartbeat/{}", o2cb_script::cluster_dir(cluster_.topology()), uuid(wanted));
     std::istringstream values(node.sh(fmt::format("cd {} && cat start_block block_bytes blocks", dir)));
-    HeartbeatRegion region;
+    HeartbeatRegion region{.numbers = cluster_.topology().numbers};
     uint64_t start_block = 0;
     if (!(values >> start_block >> region.block_bytes >> region.blocks))
       fail(ErrorKind::infra, "{}: cannot read the location of the heartbeat region from {}", node.name(),

@@ -19,6 +19,8 @@ std::string text_of(const NodeSet& nodes);  ///< formats node numbers as "1 2 3"
 NodeSet numbers_of(const std::vector<Node*>& nodes);
 /// Parses the node numbers at the start of `text`, separated by blanks.
 NodeSet parse_nodes(const std::string& text);
+/// Parses a list of numbers that the cluster stack has printed, and returns the nodes that have them.
+NodeSet parse_nodes(const std::string& text, const Topology& topology);
 
 /// Waits until view(node) equals expected(node) for every node in `viewers`.
 void wait_view(WaitHub& hub, const std::string& what, const std::vector<Node*>& viewers, Deadline deadline,

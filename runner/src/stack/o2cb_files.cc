@@ -16,8 +16,8 @@ std::string write_cluster_conf_script(const Topology& topology, int nodes,
                   has_global_heartbeat(topology) ? "global" : "local", nodes);
   for (int node = 1; node <= nodes; ++node)
     text += fmt::format(
-        "\nnode:\n\tnumber = {0}\n\tname = node{0}\n\tip_address = {1}\n\tip_port = {2}\n\tcluster = {3}\n",
-        node, node_address(node), o2cb_script::kPort, topology.cluster);
+        "\nnode:\n\tnumber = {4}\n\tname = node{0}\n\tip_address = {1}\n\tip_port = {2}\n\tcluster = {3}\n",
+        node, node_address(node), o2cb_script::kPort, topology.cluster, topology.numbers.number_of(node));
   for (const std::string& region : regions)
     text += fmt::format("\nheartbeat:\n\tregion = {}\n\tcluster = {}\n", region, topology.cluster);
   return fmt::format("set -e\nmkdir -p /etc/ocfs2\ncat >/etc/ocfs2/cluster.conf <<END\n{}END\n", text);

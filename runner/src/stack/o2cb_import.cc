@@ -129,9 +129,10 @@ O2cbStanza choose_o2cb_cluster(const O2cbConfiguration& in, ImportedCluster& out
 
 size_t count_o2cb_nodes(const O2cbConfiguration& in, const O2cbStanza& cluster, ImportedCluster& out) {
   std::set<int> numbers;
-  for (const O2cbStanza& node : in.find("node", "cluster", cluster.required("name")))
-    if (!numbers.insert(node.number("number", 0, 254)).second)
-      node.reject("number", "another node has that number");
+  for (const O2cbStanza& node : in.find("node", "cluster", cluster.required("name"))) {
+    out.numbers.push_back(node.number("number", 0, 254));
+    if (!numbers.insert(out.numbers.back()).second) node.reject("number", "another node has that number");
+  }
   if (numbers.empty() || numbers.size() > kMaxImportedNodes)
     fail(ErrorKind::input,
          "{}: the cluster has {} nodes, but the lab runs 1 to {}: list the nodes that the report involves",

@@ -58,7 +58,7 @@ std::string mount(int volume) {
 std::string mount_with_options(const Topology& topology, int volume) {
   const std::string options = topology.requirements.mount_options();
   return fmt::format("mkdir -p {1} && mount -t ocfs2 {2}{0} {1}", device(volume), mount_point(volume),
-                     options.empty() ? "" : "-o " + options + " ");
+                     (options.empty() ? "" : "-o " + options + " ") + read_only_mount_option(topology));
 }
 
 std::string device(int volume) {
@@ -103,7 +103,7 @@ std::string configure(const Topology& topology, int nodes, int self, bool trace)
     script += fmt::format("mkdir {}\n", dir);
     script += set_attribute_command(dir + "/ipv4_port", fmt::format("{}", kPort));
     script += set_attribute_command(dir + "/ipv4_address", address(node));
-    script += set_attribute_command(dir + "/num", fmt::format("{}", node));
+    script += set_attribute_command(dir + "/num", fmt::format("{}", topology.numbers.number_of(node)));
   }
   script += set_attribute_command(fmt::format("{}/node/node{}/local", cluster, self), "1");
   return script;

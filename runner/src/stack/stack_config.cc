@@ -27,7 +27,8 @@ std::string corosync(const Topology& topology, int nodes, Duration token) {
       nodes == 2 && !topology.corosync_options.contains("quorum.two_node") ? "  two_node: 1\n" : "",
       corosync_option_lines(topology, "quorum"));
   for (int node = 1; node <= nodes; ++node) {
-    text += fmt::format("  node {{\n    name: node{0}\n    nodeid: {0}\n", node);
+    text +=
+        fmt::format("  node {{\n    name: node{}\n    nodeid: {}\n", node, topology.numbers.number_of(node));
     for (int link = 0; link < topology.corosync_links; ++link)
       text += fmt::format("    ring{}_addr: {}{}\n", link, corosync_link_prefix(link), node);
     text += "  }\n";

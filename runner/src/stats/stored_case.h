@@ -86,6 +86,7 @@ struct StoredCase {
   std::vector<std::string> retry_reasons;
   uint64_t seed = 0;
   AccelAndClock accel_and_clock;
+  std::string shape;         ///< the named shape of the case if its run had --shape, and otherwise empty
   bool was_cut_off = false;  ///< skipped because the run ended early
   bool is_accepted = false;  ///< an entry of an expected.toml has excused the failure
   bool failed() const { return verdict == "fail" || verdict == "error"; }

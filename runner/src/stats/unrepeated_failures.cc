@@ -29,8 +29,10 @@ class ConditionsOfFinding {
  public:
   void add(const StoredCase& failure) {
     if (!failure.accel_and_clock.accel.empty()) known_.insert(conditions_of(failure));
+    shapes_.insert(failure.shape);
   }
   bool fit(const StoredCase& result) const {
+    if (!result.shape.empty() && !shapes_.contains("") && !shapes_.contains(result.shape)) return false;
     return known_.empty() || std::ranges::any_of(known_, [&](const AccelAndClock& used) {
              return may_be_same(used, conditions_of(result));
            });
@@ -38,6 +40,7 @@ class ConditionsOfFinding {
 
  private:
   std::set<AccelAndClock> known_;
+  std::set<std::string> shapes_;
 };
 
 struct OpenFinding {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// A race may need KVM, or KVM with skipped time. A run with another accelerator or clock therefore shows
-// neither that its finding is fixed, nor that it is flaky.
+// A race may need KVM, or KVM with skipped time, and a defect may need one shape of the cluster. A run with
+// another accelerator, clock or shape therefore shows neither that its finding is fixed, nor that it is
+// flaky.
 #pragma once
 
 #include <optional>

@@ -10,11 +10,11 @@ namespace unrepeated_failures_test {
 
 /// Each word is the result of one day. Its first letter is k (KVM), r (KVM in real time), t (TCG) or u
 /// (unknown); K and T are retries in real time. A second letter is the finding of a failure, which is excused
-/// if it is x.
+/// if it is x. The first letters 1 and 2 are TCG with two shapes.
 std::vector<StoredCase> history_of(const std::string& words) {
-  const std::map<char, AccelAndClock> kLetters{{'k', {"kvm", "skip"}}, {'r', {"kvm", "real"}},
-                                               {'t', {"tcg", "auto"}}, {'u', {}},
-                                               {'K', {"kvm", "real"}}, {'T', {"tcg", "real"}}};
+  const std::map<char, AccelAndClock> kLetters{
+      {'k', {"kvm", "skip"}}, {'r', {"kvm", "real"}}, {'t', {"tcg", "auto"}}, {'u', {}},
+      {'K', {"kvm", "real"}}, {'T', {"tcg", "real"}}, {'1', {"tcg", "auto"}}, {'2', {"tcg", "auto"}}};
   std::vector<StoredCase> out;
   for (const std::string& word : split_words(words)) {
     StoredCase one;
@@ -23,6 +23,7 @@ std::vector<StoredCase> history_of(const std::string& words) {
     one.started_ns = Duration(std::chrono::days(out.size())).count();
     one.accel_and_clock = kLetters.at(word[0]);
     if (word[0] == 'K' || word[0] == 'T') one.retry_reasons = {"its nodes were late"};
+    if (word[0] == '1' || word[0] == '2') one.shape = word[0] == '1' ? "sparse" : "reversed";
     one.verdict = word.size() == 1 ? "pass" : "fail";
     if (word.size() > 1) one.findings = {{{FindingKind::timeout, word.substr(1), ""}}};
     if (word.ends_with("x")) one.expected_failure_reason = "a known bug";
@@ -61,6 +62,12 @@ TEST(UnrepeatedFailures, AnotherAcceleratorOrClockDecidesNothing) {
   EXPECT_EQ(judge("tA k k"), "tA / tA");
   EXPECT_EQ(judge("kA r"), "kA / kA");
   EXPECT_EQ(novelty_of_last("kA t kA"), Novelty::continuing);
+}
+
+TEST(UnrepeatedFailures, AnotherShapeDecidesNothing) {
+  EXPECT_EQ(judge("1A 2 2"), "1A / 1A");
+  EXPECT_EQ(novelty_of_last("1A 2 1A 2 1A"), Novelty::continuing);
+  for (const char* words : {"1A 1", "tA 2", "1A t"}) EXPECT_EQ(judge(words), words);
 }
 
 TEST(UnrepeatedFailures, OtherFailuresDoNotCloseAFinding) {

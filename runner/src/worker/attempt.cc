@@ -439,6 +439,9 @@ void CaseAttempt::decide_verdict(const CaseSpec& spec, const fs::path& case_dir,
     result.verdict = Verdict::skip;
     result.messages = {{skip_reason}};
   }
+  // The kernel's messages have the numbers, and the findings have the names of the nodes.
+  if (result.verdict == Verdict::fail && result.cluster && !result.cluster->shape.empty())
+    result.messages.push_back({"shape " + result.cluster->shape});
   if (const std::string title = syzbot_title_of(result); !title.empty() && is_reproducer(spec.file))
     result.messages.push_back({"syzbot's title: " + title});
   lab_.events().add(0, event_type::kCaseEnded,

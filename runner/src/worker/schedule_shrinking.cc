@@ -41,9 +41,11 @@ std::string script_of_sequence(const Schedule& schedule, const CaseSpec& spec, c
   const char* membership = topology.heartbeat_mode == HeartbeatMode::user ? "# Mode: user\n"
                            : has_global_heartbeat(topology)               ? "# Heartbeat: global\n"
                                                                           : "";
+  const std::vector<int>& numbers = topology.numbers.listed();
   return fmt::format(
-      "#!/bin/bash\n# Nodes: {}\n# Volumes: {}\n{}# Topology: {}\n# Ready: heartbeat\n# Clock: auto\n# Timeout: 4h\nfault sequence --text {}\n",
-      spec.nodes, spec.volumes, membership, topology_name,
+      "#!/bin/bash\n# Nodes: {}\n{}# Volumes: {}\n{}# Topology: {}\n# Ready: heartbeat\n# Clock: auto\n# Timeout: 4h\nfault sequence --text {}\n",
+      spec.nodes, numbers.empty() ? "" : fmt::format("# Numbers: {}\n", fmt::join(numbers, " ")),
+      spec.volumes, membership, topology_name,
       shell_quoted(fmt::format("\n{}\n", fmt::join(schedule.steps, "\n"))));
 }
 

@@ -16,6 +16,7 @@
 #include "base/supervisor.h"
 #include "base/valid_text.h"
 #include "bugs/omissions.h"
+#include "caseapi/settings.h"
 #include "cluster/requirements_text.h"
 #include "judge/bug_effects.h"
 #include "judge/clock_lag.h"
@@ -312,6 +313,9 @@ void Worker::save_and_shrink_schedule(const RegisteredCase& test_case, const Tri
   std::string command =
       rerun_command_for({test_case.full_name(), file, options.seed + trial.repetition, options.flavour,
                          options.topology.empty() ? kShortTimeoutsTopology : options.topology});
+  if (const SettingValue* shape = last_value_of(test_case.spec.settings, "Shape");
+      shape != nullptr && !shape->is_in_header)
+    command += " --shape " + shape->text;
   if (!smallest.steps.empty()) {
     const fs::path script = case_dir / "sequence.sh";
     const Topology topology = lab_.topology_for(test_case.spec);
@@ -369,6 +373,7 @@ void Worker::write_case_bundle(const RegisteredCase& test_case, const fs::path& 
         {"accel", result.accel_and_clock.accel},
         {"clock", result.accel_and_clock.clock},
         {"failure", nlohmann::ordered_json(nlohmann::json(signature_of(result)))}};
+    if (!topology.shape.empty()) source.rerun_parameters["shape"] = topology.shape;
     if (spec.requirements != Requirements())
       source.rerun_parameters["requirements"] = requirements_as_text(spec.requirements);
     if (!topology.requirements.disk_image.empty())

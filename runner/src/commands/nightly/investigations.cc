@@ -5,6 +5,7 @@
 
 #include "base/error.h"
 #include "base/installed.h"
+#include "base/option_words.h"
 #include "base/parse_json.h"
 #include "base/shell_words.h"
 #include "base/strings.h"
@@ -37,8 +38,7 @@ std::string command_for_source(const Night& night, Configuration row, const std:
     out = fmt::format("git -C {} archive --prefix={}/ {:.12} | tar x && ",
                       shell_line({contains(row.kernel(), "/") ? row.kernel() : row.source()}), copy, commit);
     row = row_for_tree(row, "./" + copy);
-  } else if (std::string& name = row.variables["KERNEL_SRC"];
-             name.ends_with("@latest") && !package.empty()) {
+  } else if (std::string& name = row.variables["KERNEL_SRC"]; name.ends_with("@latest") && !package.empty()) {
     name = name.substr(0, name.rfind('@') + 1) + package;
   }
   std::vector<std::string> arguments = arguments_for(row);
@@ -65,6 +65,8 @@ Investigation investigation_of(const Night& night, const Configuration& row,
   Investigation out;
   out.night = night.name();
   out.row = row_without_fixes(row, text_in_source_record(night, row, "left_out_fixes"));
+  if (!failed.linked_result.shape.empty())
+    replace_option(out.row.options, "--shape", failed.linked_result.shape);
   // A new seed explains a finding of the fuzzer as well as a new fix does.
   out.may_be_caused_by_fixes = have_added_fixes_changed(night, row) && !failed.key.name.starts_with("Fuzz.");
   out.item = failed.key.name;

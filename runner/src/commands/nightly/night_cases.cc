@@ -7,6 +7,7 @@
 
 #include "base/option_words.h"
 #include "base/strings.h"
+#include "caseapi/case_shapes.h"
 #include "caseapi/case_stacks.h"
 #include "commands/nightly/night_accelerators.h"
 #include "commands/nightly/night_builds.h"
@@ -93,20 +94,22 @@ ChildResult resume_night_run(Night& night, const Configuration& row, const Night
   return result;
 }
 
-/// The names of cases, by the accelerator and the clock with which they must run.
-using CasesToRerun = std::map<AccelAndClock, std::vector<std::string>>;
+/// The names of cases, by the accelerator, the clock and the shape with which they must run.
+using CasesToRerun = std::map<std::pair<AccelAndClock, std::string>, std::vector<std::string>>;
 
 /// Runs cases again, by default with a new seed. Returns false if there are none, or if none can run.
 bool run_cases_again(Night& night, const Configuration& row, const fs::path& root, const fs::path& results,
                      const CasesToRerun& groups, const std::string& seed = "") {
   bool has_results = false;
-  for (const auto& [used, cases] : groups) {
+  for (const auto& [conditions, cases] : groups) {
+    const auto& [used, shape] = conditions;
     if (!obstacle_to_rerun(night, row, used).empty()) continue;
     link_root_to_checkout(root);
     fmt::print("== {}: running {} cases again\n", root.filename().native(), cases.size());
-    const std::vector<std::string> arguments = run_arguments_for(
-        night, row, cases, {{"--seed", seed}, {"--bundles", "0"}, {"--shrink", "0"}, {"--results", results}},
-        used);
+    std::map<std::string, std::string> options{
+        {"--seed", seed}, {"--bundles", "0"}, {"--shrink", "0"}, {"--results", results}};
+    if (!shape.empty()) options["--shape"] = shape;
+    const std::vector<std::string> arguments = run_arguments_for(night, row, cases, options, used);
     if (night.children.run(night.o2lab_with_budget(row, root, concatenated({{"run"}, arguments})))
             .is_result())
       has_results = true;
@@ -124,10 +127,10 @@ void run_cases_on_base(Night& night, const Configuration& row) {
     for (const NightlyCase& one : comparison.report.cases)
       if (const auto finding = std::ranges::find(one.findings, false, &FindingStanding::occurred_before);
           finding != one.findings.end())
-        cases[finding->accel_and_clock].push_back(one.key.name);
+        cases[{finding->accel_and_clock, one.linked_result.shape}].push_back(one.key.name);
     for (const StoredCase& one : comparison.tonight)
       if (round == 0 && ((one.verdict == "skip" && !one.was_cut_off) || !one.costs.empty()))
-        cases[one.accel_and_clock].push_back(one.name);
+        cases[{one.accel_and_clock, one.shape}].push_back(one.name);
     // Random faults and programs must be the same as with the change.
     const std::string seed =
         round == 0 && !cases.empty() ? std::to_string(runs_in(night.shard_dir_of(row)).at(0).run.seed) : "";
@@ -142,6 +145,9 @@ std::vector<std::string> run_arguments_for(const Night& night, const Configurati
                                            const std::map<std::string, std::string>& overrides,
                                            const AccelAndClock& of_finding) {
   std::vector<std::string> words = concatenated({row.options, night.options.run_arguments});
+  // The row of an investigation has the shape of its finding.
+  if (option_value(night.options.run_arguments, "--shape") == kRandomShape)
+    replace_option(words, "--shape", option_value(row.options, "--shape").value_or(kRandomShape));
   if (!cases.empty() && !row.is_planned) {
     remove_case_patterns(words, concatenated({cases, known_items_of(night, row)}));
     // The path of a script must stay, because it defines the case.
@@ -200,8 +206,8 @@ void rerun_undecided_cases(Night& night, const Configuration& row) {
     for (const NightlyCase& one : compare_configuration(night, row).report.cases)
       // One rerun settles an unrepeated failure, unless it has no verdict, and then more would not help.
       if (const std::optional<AccelAndClock> used = one.rerun_needed_with();
-          used && (round == 0 || used != one.unrepeated_failure))
-        cases[*used].push_back(one.key.name);
+          used && (round == 0 || std::ranges::any_of(one.findings, &FindingStanding::needs_rerun)))
+        cases[{*used, one.rerun_shape()}].push_back(one.key.name);
     if (!run_cases_again(night, row, night.root_of(row), night.dir_of(row) / "reruns", cases)) return;
   }
 }

@@ -21,7 +21,7 @@ ChildResult run_due_cases(Night& night, const Configuration& row);
 
 /// Repeats the failed cases that used to be flaky, until they pass or chance no longer explains the failures.
 /// Also repeats those that have failed in an earlier night, and have since run only with another
-/// accelerator or clock.
+/// accelerator, clock or shape.
 void rerun_undecided_cases(Night& night, const Configuration& row);
 
 }  // namespace o2lab

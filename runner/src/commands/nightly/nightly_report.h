@@ -57,9 +57,12 @@ struct NightlyCase {
   bool is_new = false;  ///< the case needs attention, and the previous nightly report did not show this
   /// The accelerator and the clock of an earlier failure, if the case has since run only with others.
   std::optional<AccelAndClock> unrepeated_failure;
+  std::string unrepeated_shape;  ///< StoredCase::shape of that failure
 
   /// Returns the accelerator and the clock for a further run, if only that can decide the status.
   std::optional<AccelAndClock> rerun_needed_with() const;
+  /// Returns the value of --shape for that run, or an empty string.
+  const std::string& rerun_shape() const;
 };
 
 /// Sets the status of a case from its most urgent finding.

@@ -29,9 +29,11 @@ void classify_unrepeated_failure(NightlyCase& nightly_case, const UnrepeatedFail
   else if (nightly_case.status == CaseStatus::fixed)
     nightly_case.status = CaseStatus::passes;
   nightly_case.unrepeated_failure = used;
+  const std::string& shape = nightly_case.unrepeated_shape = failure.result->shape;
   nightly_case.explanation =
       fmt::format("failed with{} in run {}, and has not run with these options since: {}",
-                  used.command_suffix(), failure.result->run_id, failure.finding.summary);
+                  used.command_suffix() + (shape.empty() ? "" : " --shape " + shape), failure.result->run_id,
+                  failure.finding.summary);
 }
 
 void append_run_failure_rates(std::vector<RunFailureRate>& runs,
@@ -211,6 +213,11 @@ const StoredCase& result_to_link_in_report(const CaseHistory& results, CaseStatu
 std::optional<AccelAndClock> NightlyCase::rerun_needed_with() const {
   const auto finding = std::ranges::find_if(findings, &FindingStanding::needs_rerun);
   return finding == findings.end() ? unrepeated_failure : finding->accel_and_clock;
+}
+
+const std::string& NightlyCase::rerun_shape() const {
+  return std::ranges::any_of(findings, &FindingStanding::needs_rerun) ? linked_result.shape
+                                                                      : unrepeated_shape;
 }
 
 void classify_by_finding(NightlyCase& nightly_case, const FindingStanding& standing) {

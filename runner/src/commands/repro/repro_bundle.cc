@@ -165,6 +165,7 @@ int repro_bundle(const fs::path& bundle, const RunOptions& options, int max_runs
   modify_case(bundled.name, [&](CaseSpec& spec) {
     for (const nlohmann::json& value : manifest.at("repro").value("settings", nlohmann::json::array()))
       apply_setting({value.value("name", ""), value.value("text", ""), bundle.native()}, spec);
+    spec.shape = manifest.at("repro").value("shape", spec.shape);
     if (!spec.stack.empty()) apply_stack_defaults(spec);
   });
   // The recorded requirements include those from the command line of the run.

@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Declares and validates the options of `o2lab run`.
+#include <gtest/gtest.h>
+
 #include <algorithm>
 
 #include "base/installed.h"
+#include "base/strings.h"
+#include "caseapi/case_shapes.h"
 #include "caseapi/case_stacks.h"
 #include "cli/cases_option.h"
 #include "cli/command.h"
@@ -141,6 +145,23 @@ void warn_of_scripts_with_own_kernel(const RunArguments& options) {
                    one->spec.file, kernel_name_for_users(one->spec.flavour));
 }
 
+void resolve_shape_option(RunArguments& options) {
+  for (SettingValue& value : options.settings) {
+    if (value.name != "Shape") continue;
+    // All cases of the run then share the checkpoints of one shape.
+    if (lower_case(value.text) == kRandomShape) {
+      value.text = shape_for_seed(options.run.seed);
+      if (!testing::GTEST_FLAG(list_tests))
+        print_remark("the seed {} selects --shape {}", options.run.seed, value.text);
+    } else if (value.text != kPlainShape && !options.typed_patterns.empty() &&
+               std::ranges::all_of(cases_selected_by(options), [](const RegisteredCase* one) {
+                 return one->spec.shape_freedom == ShapeFreedom::none;
+               })) {
+      print_remark("warning: --shape changes none of these cases: it needs `# Shape: any` or AnyShape()");
+    }
+  }
+}
+
 /// Returns the kernels of the options, or those of the cases if each case names its own.
 std::vector<std::string> kernels_under_test(const RunArguments& options) {
   const std::string& kernel = options.run.flavour;
@@ -177,6 +198,7 @@ static void select_cases_and_apply_defaults(RunArguments& options, Args& args) {
   const std::string given_topology = options.run.topology;
   normalize_run_options(options.run, args.command_line(), true);
   options.line = args.command_line();
+  resolve_shape_option(options);
   if (options.line.resumed) options.resume_dir = options.line.resumed->run_dir;
   // The journal of a resumed run has the same name for kAutoTopology and for kernel-defaults.
   if (given_topology == kAutoTopology) options.run.topology = given_topology;
