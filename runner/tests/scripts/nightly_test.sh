@@ -285,6 +285,7 @@ check 'CI: try gets the changed file' grep -q -- '--changed-file fs/gfs2/file.c 
 export ONLY=races
 commit 'add a race' fs/gfs2/file.c=3 A.Race=sure
 pipeline 'a point fails only with the pull request' 1 '^races: change: new: Sweep.A/park: a crash'
+check 'CI: --only without lockdep announces no such build' test "$(grep -c 'kernel with lockdep' "$tmp/steps")" = 0
 commit 'remove the race' A.Race=
 commit 'add a rare race' fs/gfs2/file.c=4 A.Race=unsure
 pipeline 'an inconclusive comparison is no pass' 4 '^races: change: no verdict: Inconclusive: it is rare.$'

@@ -168,7 +168,10 @@ class NightActions {
     record_requested_branch(night_);
     if (!base.empty()) write_lines(night_.dir / "base.commit", {base});
     if (!base.empty()) write_lines(night_.changed_files_file(), changed_files);
-    if (!base.empty() && std::ranges::count(table, kLockdepFlavour, &Configuration::kernel) > 0)
+    const auto builds_lockdep = [&](const Configuration& row) {
+      return row.kernel() == kLockdepFlavour && night_.is_selected(row);
+    };
+    if (!base.empty() && std::ranges::any_of(table, builds_lockdep))
       fmt::print("== unless it is cached, {}\n", first_lockdep_build_text());
     if (!head.empty()) write_lines(night_.dir / "commit", {head});
     night_.store_table();
