@@ -56,6 +56,9 @@ LAB_CASE(
   const auto write = failing.start("echo lost >/mnt/d/f; sync /mnt/d/f");
   lab.wait_event("node 1 to begin its withdraw", before, 60s, line_of(1, "about to withdraw"));
   lab.stack().wait_members(lab.nodes({2, 3}), {2, 3}, Deadline::in(60s));
+  // Without the replay, the next steps would damage the volume.
+  lab.wait_event("another node to replay the journal of the withdrawn node", before, 30s,
+                 line_of(0, ": Journal replayed in"));
   EXPECT_EQ(lab.node(2).sh("touch /mnt/d/after && cat /mnt/d/before", 60s), "kept\n");
   expect_writable(lab, lab.nodes({2, 3}));
   // Linux 6.12.122 oopses in gdlm_lock() when a withdrawn file system is unmounted.
