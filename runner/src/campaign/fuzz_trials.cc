@@ -51,7 +51,7 @@ void replay_case(Lab& lab) {
 
 std::string register_fuzz_cases(const std::string& file_system, int nodes) {
   const FileSystemTraits& traits = file_system_named(file_system);
-  const std::string suffix = file_system == kDefaultFileSystem ? "" : "_" + file_system;
+  std::string suffix = file_system == kDefaultFileSystem ? "" : "_" + file_system;
   const auto add = [&](const std::string& full_name, CaseBody body, const char* guards) {
     if (find_case(full_name + suffix) != nullptr) return;
     CaseSpec spec;

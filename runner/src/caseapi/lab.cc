@@ -41,7 +41,7 @@ HeartbeatBlock block_by_node(HeartbeatBlock block, const NodeNumbers& numbers) {
 /// Returns the heartbeat region for a disk fault that selects or spares it.
 HeartbeatRegion known_heartbeat_region(Lab& lab, int volume) {
   try {
-    if (const HeartbeatRegion region = lab.heartbeat_region(volume); region.bytes() > 0) return region;
+    if (HeartbeatRegion region = lab.heartbeat_region(volume); region.bytes() > 0) return region;
   } catch (const Error& error) {
     if (error.kind() != ErrorKind::check) throw;  // the node has no such region
   }

@@ -86,11 +86,12 @@ TEST(Gfs2Check, SaysWhetherDamageIsConfinedToOneNamelessInode) {
     return id_of({.text = text, .kind = FindingKind::audit, .audit = "fsck_clean"});
   };
   EXPECT_EQ(id_of_damage(parse_fsck_gfs2_output(nameless, false).damage), id_of_damage(nameless));
+  const std::string confined = claims_free_block + claims_used_block + nameless;
   for (const std::string& other :
        {kLinks, kLeaked, std::string("jid=1: journal was cleared.\n"),
         std::string("Found unlinked inode at 2354 (0x932)\n"),
         std::string("Found duplicate data block 200 (0xc8) referenced as data by dinode 18 (0x12)\n")})
-    EXPECT_FALSE(is_confined(claims_free_block + claims_used_block + nameless + other)) << other;
+    EXPECT_FALSE(is_confined(confined + other)) << other;
 }
 
 TEST(Gfs2Check, DiscardedJournalAndMissingStatfsFileAreDamage) {

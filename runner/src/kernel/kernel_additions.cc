@@ -117,7 +117,8 @@ KernelRef kernel_with(const fs::path& repository, const KernelRef& kernel, Kerne
     if (!variant.empty() && request["FIXES"].empty()) additions.erase("fixes");
   }
   name.additions.insert(additions.begin(), additions.end());
-  const KernelRef base(name.joined()), out = variant.empty() ? base : base.with_variant(variant);
+  const KernelRef base(name.joined());
+  KernelRef out = variant.empty() ? base : base.with_variant(variant);
   // A bundle or a remote host has the build, but not the request.
   if (is_copied_build(out.dir(repository))) return out;
   if (requested_variables(repository, without_additions(base)).empty()) {
