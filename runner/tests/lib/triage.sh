@@ -16,23 +16,25 @@ expect() {
 
 # failover_differences RUN TOLERANCE FUNCTION: compares each failover of the cases with what `triage` reads in the logs that
 # `FUNCTION RUN CASE_JSON` names. Prints "agrees" or the difference for each. A console lacks the fence and the removal of a link,
-# so on the stacks that have those, the run's lock recovery may begin up to 4 s earlier.
+# so on the stacks that have those, the run's lock recovery may begin up to 4 s earlier. Only a console has the node numbers
+# of the cluster's shape.
 failover_differences() {
   local case logs
   while read -r case; do
     mapfile -t logs < <("$3" "$1" "$case")
-    lab triage --json "${logs[@]}" | jq -r --argjson case "$case" --argjson tolerance "$2" '
+    lab triage --json "${logs[@]}" | jq -r --argjson case "$case" --argjson tolerance "$2" --arg source "$3" '
+      def logged_number: if $source == "consoles_of_case" then $case.numbers[. - 1] // . else . end;
       def seconds(phase): .phases[phase] | if .exclusive_ns then .exclusive_ns / 1e9 else null end;
       def near(run; logged; lead): if run == null or logged == null then run == logged
         else run - logged | . >= -$tolerance and . <= $tolerance + lead end;
       [.timelines[].incidents[] | {node, locks: seconds("lock_recovery"), replay: seconds("journal_replay")}] as $logged
       | $case.incidents[] | select(.phases.lock_recovery.begin_ns)
       | {node, locks: seconds("lock_recovery"), replay: seconds("journal_replay")} as $run
-      | [$logged[] | select(.node == $run.node)] as $candidates
+      | [$logged[] | select(.node == ($run.node | logged_number))] as $candidates
       | if any($candidates[]; near($run.locks; .locks; if $case.stack == "o2cb" then 0 else 4 end) and near($run.replay; .replay; 0))
         then "agrees" else "\($case.dir): the run has \($run), and triage \($candidates)" end'
   done < <(jq -c '.cases[] | select(any(.incidents[]?; .phases.lock_recovery.begin_ns))
-    | {dir, lab, started_ns, ended_ns, incidents, stack: .cluster.stack_name}' "$1/results.json")
+    | {dir, lab, started_ns, ended_ns, incidents, stack: .cluster.stack_name, numbers: .cluster.numbers}' "$1/results.json")
 }
 
 consoles_of_case() { printf '%s\n' "$1/$(jq -r .dir <<<"$2")"/node*.console; }

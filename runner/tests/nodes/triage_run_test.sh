@@ -14,22 +14,23 @@ if [[ ! -e $run/results.json ]]; then
 fi
 cd "$run"
 
-# One line for each death: the directory of the case, the node and the cause. The lab also cuts the power after each case.
+# One line for each death: the directory of the case, the node, the cause, and the node's number in the cluster. The lab also
+# cuts the power after each case.
 { grep -E '"kind":"(death|power_cut|done)"' events.jsonl || true; } | jq -r --slurpfile results results.json '
   select(if .kind == "done" then .fields.answer == "ok" and (.fields.action | IN("off", "reboot")) else .fields.cause != "host_power" end)
   | . as $death | $results[0].cases[]
   | select(.lab == $death.lab and .started_ns <= $death.ns and $death.ns <= .ended_ns)
-  | "\(.dir) \($death.node) \($death.fields.cause // $death.kind)"' >"$tmp/deaths"
+  | "\(.dir) \($death.node) \($death.fields.cause // $death.kind) \(.cluster.numbers[$death.node - 1] // $death.node)"' >"$tmp/deaths"
 
 missed=() found=0 unlogged=0 previous=
 # shellcheck disable=SC2016 # the variables are those of jq
-while read -r count dir node cause; do
+while read -r count dir node cause number; do
   logs=("$dir"/node*.{console,log})
   [[ $dir == "$previous" ]] || lab triage --json "${logs[@]}" >"$tmp/triage.json"
   previous=$dir
   # A node can be fenced several times for one death, and after it was killed.
   if [[ $cause == 'done' ]]; then
-    if grep -qxF "$dir $node power_cut" "$tmp/deaths"; then continue; fi
+    if grep -qxF "$dir $node power_cut $number" "$tmp/deaths"; then continue; fi
     count=1
   fi
   case $cause in
@@ -39,14 +40,14 @@ while read -r count dir node cause; do
       ;;
     *)
       # Without a survivor that has mounted the volume, no log has a death.
-      if ! grep -qE "(evicted node|journal \(node|failed:|fence request) $node\b" "${logs[@]}"; then
+      if ! grep -qE "(evicted node|journal \(node|failed:|fence request) $number\b" "${logs[@]}"; then
         unlogged=$((unlogged + count))
         continue
       fi
-      reason='' filter='.timelines[].incidents[] | select(.node == $node)'
+      reason='' filter='.timelines[].incidents[] | select(.node == $number)'
       ;;
   esac
-  seen=$(jq --argjson node "$node" --arg reason "${reason/_/ }" "[$filter] | length" "$tmp/triage.json")
+  seen=$(jq --argjson node "$node" --argjson number "$number" --arg reason "${reason/_/ }" "[$filter] | length" "$tmp/triage.json")
   if ((seen >= count)); then found=$((found + count)); else missed+=("$dir: node$node, $cause: $seen of $count"); fi
 done < <(sort "$tmp/deaths" | uniq -c)
 name="every logged death is found ($found; $unlogged more are in no log)"
