@@ -220,7 +220,7 @@ check_o2lab 0 '^\[\]$' status --json
 check_o2lab 0 'case\.cc' new-bug name-lost-after-read-error
 
 make -C "$repository" -p help >"$tmp/targets"
-for target in deps kernel image runner test lab-test smoke night-builds lab-nightly judge-test morning-test try-test hosts-test packages posting \
+for target in deps kernel image runner test lab-test smoke night-builds lab-nightly judge-test morning-test try-test hosts-test package packages posting \
   servers bench bench-peers format lint clean distclean all sanitizer-test ci-build ci-shard ci-report reproducer-test debug-test kvm-test \
   container-test check-fixes bug-list browser debugger help-all unit release-check rebase; do
   check "make $target" grep -q "^$target:" "$tmp/targets"
