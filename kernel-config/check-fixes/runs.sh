@@ -113,7 +113,7 @@ run_repros() {
     read -r kind version bug flavour runs < <(jq -r '[.kind, .version, (.bugs[0] | .id, .flavour), .repeat] | @tsv' <<<"$request")
     attempted+=" $bug@$version"
     options=(--kernel "$flavour")
-    if [[ $kind == both ]]; then options+=(--both); fi
+    if [[ $kind == both ]]; then options+=(--baseline); fi
     # Without --repeat, o2lab stops at the first run that shows the symptom.
     if [[ $kind == both ]] || ((repeat > 1)); then options+=(--repeat "$runs"); fi
     KERNEL_SRC=$version start_run "$request" /dev/null repro "$bug" "${options[@]}"

@@ -58,7 +58,7 @@ print_fix_test_results() { # NUMBER
   if [[ -z $text ]]; then
     text=$(query_bug "$bug" '.status.seen_on | select(length > 0) | "The bug has been reproduced on Linux \(listed). "')
     text+='We have no recorded test of this version of the patch.'
-    request_test_run "o2lab repro $bug --both"
+    request_test_run "o2lab repro $bug --baseline"
   fi
   wrap_evidence <<<"$text"
   if [[ -n ${BUGS_URL:-} ]]; then echo "Reproducer: ${BUGS_URL%/}/$bug"; else echo "Reproducer: cases/bugs/$bug in o2lab"; fi

@@ -135,7 +135,7 @@ test_posting_quotes_runs_of_the_same_patch_only() {
   expect_output 'We have no recorded test of this version of the patch.'
   expect_output 'Reproducer: cases/bugs/a-bug in o2lab'
   out=$(<"$repo/build/posting/index.txt")
-  expect_output 'before sending, run: o2lab repro a-bug --both'
+  expect_output 'before sending, run: o2lab repro a-bug --baseline'
   stored_repro 2 "${sum%% *}"
   stored_repro 3 "${sum%% *}"
   ln -s 3 "$repo/results/latest"

@@ -10,7 +10,7 @@ command=$1 names=() repeat=1 both=no kernel='' results='' bundles=''
 shift
 while (($#)); do
   case $1 in
-    --both) both=yes ;;
+    --baseline) both=yes ;;
     --*)
       declare "${1#--}=$2"
       shift

@@ -91,7 +91,7 @@ build() {
   for file in "$repository"/build/runner/{o2lab,*.so}; do strip --strip-debug -o "$root/runner/${file##*/}" "$file"; done
   cp -a "$state/." "$root/nights"
   cp -a "$cached_approvals/." "$root/$approvals"
-  nightly build "${SHARDS:-1}" --keep all --compare-accelerators
+  nightly build "${SHARDS:-1}" --keep-nights all --compare-accelerators
   [[ -e $root/nights/latest ]] || return 0
   readlink "$root/nights/latest" >"$root/night"
   link_packaged_modules

@@ -48,6 +48,9 @@ if [[ ${SERIES:-} == - || ${SERIES:-} == /dev/* || -p ${SERIES:-} ]]; then
   unset SERIES
 fi
 
+# The run prints its command line, which should have the name that the manual uses.
+if [[ $kernel == stock || $kernel == stock@* ]]; then kernel=patched${kernel#stock}; fi
+
 cases_step=('the cases' "$limit" INT "$o2lab" run --kernel "$kernel" --jobs "$jobs" "${options[@]}" "$@" "${stack_cases[@]}")
 is_full_ci_run || exec_step "${cases_step[@]}"
 

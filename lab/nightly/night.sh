@@ -24,7 +24,7 @@ plan() {
   mkdir -p "$night" || die 3 "$night: cannot be created"
   [[ -s $night/plan.json ]] || "$program" plan --shards "${1:-1}" "${legs[@]/#/--leg=}" --out "$night/plan.json" "${@:2}"
 }
-nightly() { ARGS='' JOBS=1 exec "$program" nightly "$@" --dir "$night" --keep all; }
+nightly() { ARGS='' JOBS=1 exec "$program" nightly "$@" --dir "$night" --keep-nights all; }
 
 case $action in
   plan) plan "$@" ;;

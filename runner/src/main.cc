@@ -10,6 +10,7 @@
 #include "cli/command.h"
 #include "cli/gtest_flags.h"
 #include "cli/latest_run.h"
+#include "cli/old_spellings.h"
 #include "commands/run/resume.h"
 #include "help/help_formats.h"
 #include "help/help_request.h"
@@ -80,12 +81,10 @@ constexpr CommandRow kCommands[] = {
     {"nightly", nightly_command,
      "Run a table of configurations, report what is new, and name the commit that caused it"},
     {"plan", plan_command,
-     "Distribute the cases of a nightly run over shards by their past durations, for `o2lab run --plan`"},
-    {"merge", merge_command,
-     "Merge the shards and legs of a nightly run into one run directory and one history entry"},
+     "Superseded by `o2lab nightly`: distribute cases over shards by their past durations, for `o2lab run --plan`"},
     heading("Find and reproduce bugs, and write cases"),
     {"fuzz", fuzz_command, "Find file system bugs with random programs, and shrink each to a reproducer"},
-    {"sweep", sweep_command, "Kill a node at each step of the cluster's protocols"},
+    {"sweep", sweep_command, "Find races by disturbing each step of the cluster's protocols"},
     {"triage", triage_command, "Find kernel reports, fences and known bugs in the logs of a real cluster"},
     {"repro", repro_command,
      "Reproduce a known bug, or the failure in a bundle; for the steps of a new report, use run"},
@@ -94,12 +93,13 @@ constexpr CommandRow kCommands[] = {
     heading("Examine results"),
     {"report", report_command,
      "Regenerate the reports of a stored run (index.html, junit.xml, results.ktap, summary.md)"},
+    {"merge", merge_command, "Merge the shards of a run into one run directory and one history entry"},
     {"history", history_command,
      "Show a case's verdicts, failure rate (with 95 % confidence interval) and times over all runs"},
     {"compare", compare_command,
      "Compare two runs or sets of runs: regressions, fixes, and the change in each measured time with a confidence interval"},
     {"morning", morning_command,
-     "Write the nightly report: new and continuing failures, flaky cases, slowdowns and kernel reports"},
+     "Compare the latest runs with the history: new failures, flaky cases, slowdowns and kernel reports"},
 };
 
 std::vector<CommandHelp> list_commands() {
@@ -121,6 +121,11 @@ void expand_shorthand(std::vector<std::string>& args) {
   if (args.front() != "smoke" || std::ranges::any_of(args, asks_for_help)) return;
   args.front() = "run";
   args.insert(args.begin() + 1, {"--selection", "smoke"});
+}
+
+/// GoogleTest's flags may come before the command.
+std::vector<std::string>::const_iterator find_command_name(const std::vector<std::string>& args) {
+  return std::ranges::find_if(args, [](const std::string& arg) { return !arg.starts_with('-'); });
 }
 
 struct CommandOutcome {
@@ -145,8 +150,10 @@ int run_command_line(int argc, char** argv) {
   CommandLine line{argv[0], {argv + 1, argv + argc}, {}, {}};
   expand_shorthand(line.args);
   expand_latest_run(line.args, [] { return default_results_dir(repository_root()); });
-  join_package_arguments(line.args);
   restore_resumed_command_line(line);
+  if (const auto command = find_command_name(line.args); command != line.args.end())
+    line.args = with_current_spellings(*command, line.args);
+  join_package_arguments(line.args);
   const std::optional<std::vector<std::string>> words = consume_gtest_flags(line.program, line.args);
   line.shard = gtest_shard();
   if (!words) return 0;
@@ -162,7 +169,7 @@ int run_command_line(int argc, char** argv) {
 /// Finds the command in unparsed arguments, because an error may come before they are parsed.
 int exit_code_for(const Error& error, const std::vector<std::string>& args) {
   const int code = exit_code(error.kind());
-  const auto name = std::ranges::find_if(args, [](const std::string& arg) { return !arg.starts_with('-'); });
+  const auto name = find_command_name(args);
   for (const CommandRow& row : kCommands)
     if (name != args.end() && *name == row.name && row.error_exit_code != nullptr)
       return row.error_exit_code(args, code);

@@ -12,7 +12,7 @@ namespace o2lab {
 /// Completes `bug`, whose file name and kernels must already be set.
 void read_known_bug_tables(const toml::table& root, Bug& bug);
 
-/// Reads the keys that [[fuzz]] shares with the entries of a file for `o2lab fuzz --known`.
+/// Reads the keys that [[fuzz]] shares with the entries of a file for `o2lab fuzz --known-failures`.
 FuzzPredicate read_fuzz_predicate(const toml::table& table, const std::string& place);
 
 /// Reads the optional key `package`, such as "ocfs2-tools < 1.8.8".

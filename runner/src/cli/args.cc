@@ -44,8 +44,11 @@ const char* placeholder_for() {
 
 }  // namespace
 
-Args::Option Args::Option::one_of(const std::vector<std::string>& values) const {
-  option_->check(CLI::IsMember(values));
+Args::Option Args::Option::one_of(const std::vector<std::string>& values,
+                                  const std::vector<std::string>& unlisted) const {
+  option_->check([is_listed = CLI::IsMember(values), unlisted](const std::string& value) {
+    return std::ranges::count(unlisted, value) > 0 ? std::string() : is_listed(value);
+  });
   help_->choices = values;
   return *this;
 }

@@ -29,7 +29,9 @@ class Args {
   class Option {
    public:
     Option(CLI::Option* option, OptionHelp* help) : option_(option), help_(help) {}
-    Option one_of(const std::vector<std::string>& values) const;
+    /// The values in `unlisted` are accepted too, but appear in no help and no message.
+    Option one_of(const std::vector<std::string>& values,
+                  const std::vector<std::string>& unlisted = {}) const;
     Option in_range(int min, int max) const;
     Option in_range(double min, double max) const;
     Option existing_file() const;
@@ -73,7 +75,7 @@ class Args {
 
   /// Declares an option that is stored in `target`. T is a string, a path, a number, an optional number or a
   /// vector of strings. A name without dashes declares a positional argument. Several names are separated by
-  /// commas: a letter, the name, and the names that earlier releases had, as in "-j,--jobs".
+  /// commas, as in "-j,--jobs". The names that earlier releases had are in cli/old_spellings.cc.
   template <class T>
   Option add(const char* name, T& target, const std::string& help);
   /// Declares an option whose value is passed to `callback`. T is std::string, int or double.

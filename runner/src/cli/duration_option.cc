@@ -27,10 +27,8 @@ std::optional<Duration> parse_duration_option(const std::string& text) {
   return std::chrono::duration_cast<Duration>(std::chrono::duration<double>(number * seconds));
 }
 
-}  // namespace
-
-std::optional<Duration> parse_budget(const std::string& text) {
-  if (text == "none") return std::nullopt;
+/// Parses "6h", "1h30m" or "45s". Returns nothing for any other text, and for a sum of zero.
+std::optional<Duration> parse_hours_minutes_seconds(const std::string& text) {
   constexpr std::pair<char, Duration> kUnits[] = {{'h', 1h}, {'m', 1min}, {'s', 1s}};
   constexpr unsigned kMaxNumber = 999999;
   std::string_view rest = text;
@@ -42,8 +40,15 @@ std::optional<Duration> parse_budget(const std::string& text) {
     budget += *number * unit;
     rest.remove_prefix(end + 1);
   }
-  if (!rest.empty() || budget == Duration::zero())
-    fail(ErrorKind::input, "--budget {}: not a duration: write 6h, 1h30m, 45s or none", text);
+  return rest.empty() && budget != Duration::zero() ? std::optional(budget) : std::nullopt;
+}
+
+}  // namespace
+
+std::optional<Duration> parse_budget(const std::string& text) {
+  if (text == "none") return std::nullopt;
+  const std::optional<Duration> budget = parse_hours_minutes_seconds(text);
+  if (!budget) fail(ErrorKind::input, "--budget {}: not a duration: write 6h, 1h30m, 45s or none", text);
   return budget;
 }
 
@@ -65,6 +70,7 @@ Args::Option add_duration_option(Args& args, const char* name, std::optional<Dur
           name,
           [name, &out](const std::string& text) {
             out = parse_duration_option(text);
+            if (!out) out = parse_hours_minutes_seconds(text);
             if (!out)
               fail(ErrorKind::input, "{} {}: invalid duration: use a time such as 50ms, 10s or 2min", name,
                    text);

@@ -25,7 +25,7 @@ CommandHelp example_command() {
   args.add("-j,--jobs", jobs, "Run N cases in parallel, each on its own nodes")
       .in_range(1, 16)
       .needs(by_mode);
-  args.add("--kernel,--base", kernel, ".config's kernel").group("Host");
+  args.add("--kernel", kernel, ".config's kernel").group("Host");
   args.add("--results", results, "Directory").shows_default().group("Host");
   args.add_flag("--quick", quick, "Be quick").excludes(by_mode);
   args.add_flag("--secret", secret, "Hidden").group("");
@@ -57,7 +57,7 @@ Options:
   --quick       Be quick. Not with --mode.
 
 Host:
-  --kernel, --base KERNEL
+  --kernel KERNEL
       .config's kernel
   --results PATH
       Directory. Default: /home/someone/results
@@ -79,14 +79,14 @@ TEST(Help, WrapsByCharactersNotBytes) {
 
 TEST(Help, ManualPageEscapesRoffAndOmitsPathsOfThisHost) {
   const std::string page = manual_page({example_command()});
-  EXPECT_THAT(page, HasSubstr("\\-\\-kernel, \\-\\-base KERNEL\n\\&.config\\(aqs kernel\n"));
+  EXPECT_THAT(page, HasSubstr("\\-\\-kernel KERNEL\n\\&.config\\(aqs kernel\n"));
   EXPECT_THAT(page, Not(testing::AnyOf(HasSubstr("someone"), HasSubstr("secret"))));
 }
 
-TEST(Help, CompletionOffersCurrentNamesAndAcceptsOldOnes) {
+TEST(Help, CompletionOffersLongNamesAndAcceptsLetters) {
   const std::string script = bash_completion_script({example_command()});
   EXPECT_THAT(script, HasSubstr("options='--mode --jobs --kernel --results --quick'"));
-  EXPECT_THAT(script, HasSubstr("--kernel | --base) words=''"));
+  EXPECT_THAT(script, HasSubstr("-j | --jobs) words=''"));
 }
 
 TEST(CaseList, AdaptsToTheWidthOfTheTerminal) {

@@ -22,8 +22,8 @@ struct RunArguments : CaseChoice {
   double until_confident = 0;
   std::optional<double> rate;  ///< --rate: decide whether the failure rate is below or above this fraction
   double within = 0.1;   ///< --within: the required half-width of the confidence interval of the failure rate
-  std::string against;   ///< --against: the kernel to compare with, FLAVOUR or FLAVOUR@PART
-  std::string expected;  ///< --expected: the file of expected failures to use instead of cases/expected.toml
+  std::string against;   ///< --baseline: the kernel to compare with, FLAVOUR or FLAVOUR@PART
+  std::string expected;  ///< --known-failures: the file to use instead of cases/expected.toml
   std::string known_bugs = "auto";     ///< --known-bugs: auto, excuse or strict
   std::vector<SettingValue> settings;  ///< --nodes, --modules, …: applied to every selected case
   bool fail_on_skip = false;

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "base/option_words.h"
+#include "cli/baseline_option.h"
 #include "cli/command.h"
 #include "kernel/build_request.h"
 #include "kernel/kernel_argument.h"
@@ -47,17 +48,16 @@ void add_with_option_to_kernel(Args& args, const std::string& default_kernel,
   const KernelAdditions additions = add_with_option(args, std::move(overriding_options));
   if (additions.empty()) return;
   std::vector<std::string>&words = args.arguments(), &stored = args.command_line().args;
-  // `o2lab try` has this second name.
-  const char* option = option_value(words, "--base") ? "--base" : "--kernel";
   const std::string kernel =
-      kernel_argument_with(take_option(words, option).value_or(default_kernel), additions);
-  words.insert(words.begin() + 1, {option, kernel});
-  replace_option(stored, option, kernel);
+      kernel_argument_with(take_option(words, "--kernel").value_or(default_kernel), additions);
+  words.insert(words.begin() + 1, {"--kernel", kernel});
+  replace_option(stored, "--kernel", kernel);
   replace_option(stored, "--with", "");
   // Otherwise a comparison of two sources would measure the additions.
-  if (const std::string other = option_value(words, "--against").value_or("none"); other != "none")
+  if (const std::string other = option_value(words, "--baseline").value_or("none");
+      other != "none" && baseline_kind_in(words) == BaselineKind::kernel)
     for (std::vector<std::string>* line : {&words, &stored})
-      replace_option(*line, "--against", kernel_argument_with(other, additions));
+      replace_option(*line, "--baseline", kernel_argument_with(other, additions));
 }
 
 std::string kernel_argument_with(const std::string& text, const KernelAdditions& additions) try {

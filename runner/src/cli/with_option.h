@@ -17,7 +17,7 @@ inline constexpr const char* kWithOptionHelp =
 /// options gives the command a finished kernel.
 KernelAdditions add_with_option(Args& args, std::set<std::string> overriding_options = {});
 
-/// Declares --with, and turns it into a part of --kernel and --against, such as ~/linux+lockdep. The stored
+/// Declares --with, and turns it into a part of --kernel and --baseline, such as ~/linux+lockdep. The stored
 /// command line then names the kernel, like that of apply_kernel_variable(), which must be called before.
 void add_with_option_to_kernel(Args& args, const std::string& default_kernel,
                                std::set<std::string> overriding_options = {});

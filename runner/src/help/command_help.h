@@ -9,7 +9,7 @@
 namespace o2lab {
 
 struct OptionHelp {
-  /// "-j", "--jobs", and then the names of earlier releases; or the name of a positional argument
+  /// "-j" and "--jobs", or the name of a positional argument
   std::vector<std::string> names;
   std::string value = {};  ///< the placeholder for the value, such as "N"; empty for a flag
   std::string text = {};

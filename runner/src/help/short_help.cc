@@ -19,8 +19,9 @@ struct CommonCommands {
 
 constexpr std::array kCommonCommands{
     CommonCommands{"Run cases", "doctor smoke list run"},
-    CommonCommands{"Test a kernel", "try bisect nightly fuzz sweep"},
-    CommonCommands{"Reproduce a bug", "repro up shell"},
+    CommonCommands{"Work on live nodes", "up exec shell fault heal down"},
+    CommonCommands{"Test a kernel", "try nightly fuzz"},
+    CommonCommands{"Reproduce a bug report", "triage repro"},
 };
 
 struct CommonOptions {
@@ -30,7 +31,7 @@ struct CommonOptions {
 
 constexpr std::array kCommonOptions{
     CommonOptions{"run",
-                  "--kernel --with --selection --jobs --topology --stack --fs --results --repeat --against "
+                  "--kernel --with --selection --jobs --topology --stack --fs --results --repeat --baseline "
                   "--keep --xfstests"},
     CommonOptions{"smoke", "--kernel --with --jobs --stack --fs --results --keep"},
 };

@@ -141,7 +141,7 @@ KernelSource source_of_kernel_argument(const std::string& text) {
 
 void join_package_arguments(std::vector<std::string>& arguments) {
   for (size_t i = 1; i < arguments.size() && arguments[i] != "--"; ++i) {
-    if (arguments[i - 1] != "--kernel" && arguments[i - 1] != "--against" && arguments[0] != "build")
+    if (arguments[i - 1] != "--kernel" && arguments[i - 1] != "--baseline" && arguments[0] != "build")
       continue;
     while (i + 1 < arguments.size() && is_package_name(arguments[i]) && is_package_name(arguments[i + 1]) &&
            !arguments[i + 1].starts_with('-')) {

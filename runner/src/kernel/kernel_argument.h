@@ -21,7 +21,7 @@ struct KernelSource {
 };
 KernelSource source_of_kernel_argument(const std::string& text);
 
-/// Joins the packages that follow --kernel, --against or the command build into one value, because the shell
+/// Joins the packages that follow --kernel, --baseline or the command build into one value, because the shell
 /// expands *.deb.
 void join_package_arguments(std::vector<std::string>& arguments);
 

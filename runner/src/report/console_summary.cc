@@ -108,7 +108,7 @@ void add_known_failures(SummaryPrinter& out, const std::vector<CaseResult>& case
   const bool lists_all = count_results(cases).expected_failures <= kMaxListed;
   for (const CaseResult& c : cases)
     if (c.failed_as_expected() && (lists_all || c.known_bugs.empty()))
-      out.line("expected", fmt::format("{}: {}", display_name(c), to_truncated_line(c.expected, 160)));
+      out.line("known", fmt::format("{}: {}", display_name(c), to_truncated_line(c.expected, 160)));
   if (const std::string text = known_bugs_summary(cases); !text.empty())
     out.line("known", text + "; the HTML report names them");
   if (const std::string text = gone_bugs_summary(cases); !text.empty()) out.line("gone", text);

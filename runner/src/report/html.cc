@@ -257,7 +257,7 @@ class CaseTable {
 
   std::string row_html(const CaseResult& c, const CaseKey& key) const {
     const std::string description = c.verdict == Verdict::skip  ? "Skipped: " + c.reason()
-                                    : c.failed_as_expected()    ? "Expected to fail: " + c.expected
+                                    : c.failed_as_expected()    ? "Known failure: " + c.expected
                                     : is_external_suite_test(c) ? to_truncated_line(c.reason(), 200)
                                                                 : c.guards;
     std::string remarks, cells;

@@ -98,7 +98,7 @@ std::string markdown_summary(const RunResult& run) {
          (unchecked.empty() ? "" : "\nNot checked: " + unchecked + ".\n") +
          markdown_list("Problems", problems) + markdown_list("Failed", failed) +
          markdown_list("Retried", retried) + markdown_incidents(run) + markdown_list("Warnings", warnings) +
-         markdown_list("Failed as expected", expected) + markdown_list("Known bugs", known) +
+         markdown_list("Known failures", expected) + markdown_list("Known bugs", known) +
          markdown_list("Skipped", skipped) + markdown_list("Set-up", markdown_setup_items(run));
 }
 

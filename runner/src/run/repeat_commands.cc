@@ -24,12 +24,12 @@ bool options_also_fit(const AccelAndClock& options, const AccelAndClock& of_case
 }
 
 /// These options refuse a filter, or register other cases than those of the results. A filter would also
-/// move the cases to other shards.
+/// move the cases to other shards. A resumed run of an earlier release has --against for --baseline.
 bool accepts_case_filter(const RunOptions& run) {
   const std::vector<std::string>& args = run.command_args;
   return (args.front() == "run" || args.front() == "smoke") && !run.command.starts_with("GTEST_") &&
          option_value(args, "--known-bugs") != "verify" &&
-         std::ranges::none_of(std::array{"--against", "--plan", "--suite", "--xfstests"},
+         std::ranges::none_of(std::array{"--baseline", "--against", "--plan", "--suite", "--xfstests"},
                               [&](const char* name) { return option_value(args, name).has_value(); });
 }
 

@@ -55,8 +55,9 @@ TEST(RepeatCommands, AMixedRunGetsOneForEachAcceleratorAndKeepsItsTimeouts) {
   EXPECT_THAT(commands_to_repeat_failures(typed({"run"}), cases),
               ElementsAre("o2lab run --accel kvm --clock real --topology auto --gtest_filter=A.One",
                           "o2lab run --accel tcg --clock auto --gtest_filter=A.Two"));
-  EXPECT_EQ(commands_to_repeat_failures(typed({"run", "--against", "debian"}), cases).back(),
-            "o2lab run --against debian --accel tcg --clock auto");
+  for (const std::string option : {"--baseline", "--against"})
+    EXPECT_EQ(commands_to_repeat_failures(typed({"run", option, "debian"}), cases).back(),
+              "o2lab run " + option + " debian --accel tcg --clock auto");
 }
 
 TEST(ApplyAccelAndClock, SkipsTimeOnAnUnapprovedHostToo) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The rule by which the nightly run, `try` and `--compare-unpatched` decide whether the base fails too. One
+// The rule by which the nightly run, `try` and `--baseline unpatched` decide whether the base fails too. One
 // failure of the base is not enough, because a change can turn a rare failure into a frequent one.
 #pragma once
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Decides whether the cost of a workload has grown, for `o2lab run --against`, `o2lab try` and the nightly
+// Decides whether the cost of a workload has grown, for `o2lab run --baseline`, `o2lab try` and the nightly
 // report.
 #pragma once
 

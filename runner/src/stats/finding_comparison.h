@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Compares the findings of one case on two kernels, for `o2lab try` and `o2lab run --against`.
+// Compares the findings of one case on two kernels, for `o2lab try` and `o2lab run --baseline`.
 #pragma once
 
 #include <array>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Finds the phases of failovers that have become slower, for `o2lab run --against` and the nightly report.
+// Finds the phases of failovers that have become slower, for `o2lab run --baseline` and the nightly report.
 #pragma once
 
 #include <map>

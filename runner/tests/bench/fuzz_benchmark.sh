@@ -44,7 +44,7 @@ fuzz() {
   local dir=$1 status=0 TIMEFORMAT='%U %S'
   shift
   mkdir -p "$dir"
-  { time "$O2LAB" fuzz --results "$dir" --seed "$SEED" --jobs "$JOBS" --against none "$@" >"$dir.log" 2>&1; } 2>"$dir.cpu" || status=$?
+  { time "$O2LAB" fuzz --results "$dir" --seed "$SEED" --jobs "$JOBS" --baseline none "$@" >"$dir.log" 2>&1; } 2>"$dir.cpu" || status=$?
   ((status <= 1)) || { echo "o2lab fuzz has ended with exit code $status: see $dir.log" >&2; exit 3; }
   cpu=$(awk '{ printf "%.0f", $1 + $2 }' "$dir.cpu")
 }
@@ -78,7 +78,7 @@ print_table() {
 }
 
 search_unpatched() {
-  fuzz "$results/unpatched" --kernel stock@none --known-bugs strict --time "${1:-1h}"
+  fuzz "$results/unpatched" --kernel stock@none --known-bugs strict --budget "${1:-1h}"
   print_table "$results/unpatched/latest"
   echo "operations per CPU second:       $(($(jq .counters.calls "$results/unpatched/latest/fuzz.json") / cpu)) in $cpu s"
 }
@@ -94,7 +94,7 @@ search_planted() {
   local time=${1:-5m} defects=("${@:2}") defect
   ((${#defects[@]} > 0)) || mapfile -t defects < <(sample_of_defects)
   for defect in "${defects[@]}"; do
-    fuzz "$results/$defect" --kernel "stock@$defect" --time "$time" --until-fail
+    fuzz "$results/$defect" --kernel "stock@$defect" --budget "$time" --until-fail
     jq -r --arg defect "$defect" --arg cpu "$cpu" \
       '"\($defect): \([.bugs[].name] | join(" and ") | sub("^$"; "not found")), after \(.counters.programs) programs; \($cpu) CPU s with the build"' \
       "$results/$defect/latest/fuzz.json"

@@ -178,10 +178,10 @@ refused 'try: nothing on standard input' 2 'standard input: no patch in it' try 
 refused 'try: no such base' 2 '--kernel nope: no such kernel' try --base nope "$repository/kernel-config/planted/fence-late.patch"
 refused 'try: no time to fuzz' 2 '--fuzz: must be positive' try --fuzz 0s "$repository/kernel-config/planted/fence-late.patch"
 refused 'bisect: no case' 2 'name exactly one case' bisect
-refused 'fuzz: no time' 2 '--time: must be positive' fuzz --time 0
+refused 'fuzz: no time' 2 '--budget: must be positive' fuzz --budget 0
 refused 'fuzz: a bad time' 2 'invalid duration' fuzz --time soon
 refused 'fuzz: an unknown file system' 2 'not a supported file system' fuzz --fs ext4
-refused 'fuzz: an unknown kernel to compare with' 2 '--against nosuch: no such flavour' fuzz --against nosuch
+refused 'fuzz: an unknown kernel to compare with' 2 '--baseline nosuch: no such flavour' fuzz --baseline nosuch
 refused 'fuzz: nothing to resume' 2 'there is no fuzz.json' fuzz --resume "$tmp"
 mkdir "$tmp/fuzzed"
 echo '{"schema": 1, "settings": {"kernel": "stock", "seconds": 3600}, "elapsed_seconds": 3600, "job_count": 1, "counters": {},

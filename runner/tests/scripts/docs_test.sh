@@ -40,7 +40,7 @@ fi
 cat >"$tmp/sample.md" <<'PAGE'
 # A `sample` page
 
-[right](#a-sample-page), `[not a link](nowhere)`, `o2lab run --against`, `o2lab run --repeat N`, `run --suite DIR`, `make test`
+[right](#a-sample-page), `[not a link](nowhere)`, `o2lab run --baseline`, `o2lab run --repeat N`, `run --suite DIR`, `make test`
 [wrong](missing)
 [wrong](#a-simple-page)
 `o2lab run --repeat N --wrong`

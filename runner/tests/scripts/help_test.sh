@@ -24,7 +24,8 @@ lab >"$tmp/out" || code=$?
 check 'no command: the help, and exit code 2' test "$code" = 2 -a "$(<"$tmp/out")" = "$(<"$tmp/help")"
 check 'help is --help' cmp <(lab help) "$tmp/help"
 check 'help run is run --help' cmp <(lab help run) <(lab run --help)
-check '--help shows twelve commands' test "$(grep -cE '^  [a-z-]+  +[A-Z]' "$tmp/help")" = 12
+check '--help shows the commands of the first hour' test "$(sed -nE 's/^  ([a-z-]+)  +[A-Z].*/\1/p' "$tmp/help" | paste -sd' ')" = \
+  'doctor smoke list run up exec shell fault heal down try nightly fuzz triage repro'
 check '--help names the manual' test -s "$(sed -n 's/^The manual begins at //p' "$tmp/help")"
 count=$(lab help run | grep -cE '^  -')
 check 'help run shows about twelve options' test "$count" -ge 10 -a "$count" -le 12
@@ -43,6 +44,43 @@ done
 # Examples and single words, such as paths, are not broken.
 check 'the help fits into 80 columns' test -z "$(grep -E '^.{81}' "$tmp/help" | grep -vE '^  [^ ].*o2lab |^  o2lab |^ *[^ ]+$')"
 check 'the help shows no internals of the parser' test -z "$(grep -E 'TEXT:|INT:|FLOAT|UINT|Excludes:|Needs:' "$tmp/help")"
+
+check 'the help calls the default kernel patched' test -z "$(grep -w stock "$tmp/help")"
+check 'so does doctor, except in its JSON' test "$(lab doctor | grep -c ' kernel patched ') $(lab doctor --json | grep -c '"kernel stock"')" = '1 1'
+
+# check_old_spelling COMMAND OLD CURRENT ARGUMENT…: the ARGUMENTs cause an error that names the option, or that only the option can cause.
+check_old_spelling() {
+  local old current
+  read -ra old <<<"$2"
+  read -ra current <<<"$3"
+  lab "$1" "${old[@]}" "${@:4}" >"$tmp/old" 2>&1 || true
+  lab "$1" "${current[@]}" "${@:4}" >"$tmp/current" 2>&1 || true
+  check "$1 $2 is $3" test "$(<"$tmp/old")" = "$(<"$tmp/current")" -a "$(grep -c -e "${current[0]}" "$tmp/current")" = 1 \
+    -a "$(grep -c 'unknown option' "$tmp/current")" = 0
+  check "the help of $1 omits ${old[0]}" test -z "$(lab help "$1" --all | grep -E -e "${old[0]}([^a-z-]|\$)")"
+}
+check_old_spelling run --against --baseline debian --until-fail
+check_old_spelling run --compare-unpatched '--baseline unpatched'
+check_old_spelling run --expected --known-failures "$tmp/missing"
+check_old_spelling fuzz --against --baseline nosuch
+check_old_spelling fuzz --known --known-failures "$tmp/missing"
+check_old_spelling fuzz --time --budget 0
+check_old_spelling repro --both --baseline --json
+check_old_spelling nightly --base --baseline HEAD --plan
+check_old_spelling nightly --keep --keep-nights 0
+check_old_spelling try --base --kernel
+check_old_spelling morning --against --earlier-runs 0
+check_old_spelling compare --case --cases
+parses() { O2LAB_PARSE_ONLY=1 lab "$@"; }
+check 'an old spelling with =' parses fuzz --time=1h30m
+check 'the value of --run-argument is not respelt' parses nightly --run-argument --keep --keep 1
+check 'the selection nightly works' cmp <(lab list --selection nightly) <(lab list --selection all)
+check 'no help or message offers it' test -z "$({ lab help list && lab list --selection wrong; } 2>&1 | grep -E 'all, ?nightly')"
+touch "$tmp/results.txt" "$tmp/kernel.deb"
+for baseline in unpatched earlier.tsv "$tmp/results.txt"; do
+  check "xfstests: the baseline ${baseline##*/} is no kernel, so it allows a budget" parses run --xfstests "$tmp" --baseline "$baseline" --budget 1h
+done
+check 'xfstests: a package is a kernel' grep -q excludes <(parses run --xfstests "$tmp" --baseline "$tmp/kernel.deb" --budget 1h 2>&1)
 
 lab help --man >"$tmp/o2lab.1"
 check 'the manual page has every command' test "$(grep -c '^\.SS' "$tmp/o2lab.1")" = "${#commands[@]}"

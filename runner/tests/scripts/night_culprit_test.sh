@@ -29,8 +29,8 @@ branch topic mainline
 find "$linux" -maxdepth 1 -type f -exec touch -d yesterday {} +
 KERNEL_GIT='' KERNEL_SRC=$linux nightly '--base contains the tree' 1 'A.One: new' --base next --dir "$tmp/behind"
 commit harmless
-KERNEL_GIT='' KERNEL_SRC=$linux nightly '--base has gained a fix since the fork' 0 'A.One: also on the base' --base next --dir "$tmp/own"
-KERNEL_GIT=$linux#topic nightly 'the same with --git' 0 'A.One: also on the base' --base next --dir "$tmp/fetched"
+KERNEL_GIT='' KERNEL_SRC=$linux nightly '--base has gained a fix since the fork' 0 'A.One: also on the baseline' --base next --dir "$tmp/own"
+KERNEL_GIT=$linux#topic nightly 'the same with --git' 0 'A.One: also on the baseline' --base next --dir "$tmp/fetched"
 git clone -q --depth 1 --no-single-branch "file://$linux" "$tmp/shallow"
 KERNEL_GIT='' KERNEL_SRC=$tmp/shallow nightly 'a shallow clone' 0 'has no merge base' --base origin/mainline --dir "$tmp/own"
 

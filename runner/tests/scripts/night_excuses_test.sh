@@ -58,10 +58,10 @@ commit 'a rare race' A.Two=rare-raced
 night 'a change makes the race of its base certain' 1 '^main: A.Two: new: an attempt was retried' A.Two=raced
 commit 'a rare failure' A.Two= A.One=rare-timeout A.Three=
 night 'a change makes the failure of its base certain' 1 '^main: A.One: new: .* reruns have this finding' A.One=timeout
-night 'a change fails like its base' 0 '^main: A.One: also on the base'
-nightly 'a tree is not its own base' 1 '^main: every failure counts as new, .*--base already contains' --base HEAD
+night 'a change fails like its base' 0 '^main: A.One: also on the baseline'
+nightly 'a tree is not its own base' 1 '^main: every failure counts as new, .*--baseline already contains' --base HEAD
 git -C "$linux" branch merged "$(git -C "$linux" commit-tree -p HEAD -m later 'HEAD^^{tree}')"
-nightly 'a branch that has merged the tree is no base' 1 '^main: every failure counts as new, .*--base already contains' --base merged
+nightly 'a branch that has merged the tree is no base' 1 '^main: every failure counts as new, .*--baseline already contains' --base merged
 KERNEL_BASE='' KERNEL_SRC='' KERNEL=debian nightly 'a binary kernel does not replace --git silently' 1 \
   ': the branch of --git was not tested' --git "$linux#next" --dir "$tmp/replaced"
 check 'the warning names the option' grep -q '^main: warning: --git linux#next does not apply' "$tmp/out"

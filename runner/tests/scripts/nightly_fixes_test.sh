@@ -41,7 +41,7 @@ check 'the pull request and its base have the same fixes' test "$(fixes_of fixes
 commit 'let the defective fix apply' conflicts=
 nightly 'a pull request is not blamed for a fix that its base cannot have' 0 '^fixes +3 +0 ' --base HEAD^ --only fixes
 commit 'harmless again'
-nightly 'nor for one that the base has' 0 '^fixes: A.Two: also on the base' --base HEAD^ --only fixes
+nightly 'nor for one that the base has' 0 '^fixes: A.Two: also on the baseline' --base HEAD^ --only fixes
 rm -r "$fake"/fixes/0[13]
 commit 'break it again' A.One=check
 nightly 'a defect of the pull request counts' 1 '^fixes: A.One: new: ' --base HEAD^ --only fixes

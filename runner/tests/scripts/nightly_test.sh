@@ -271,7 +271,7 @@ rm "$fake/A.Point2"
 cp "$tree/lab/ci/pull-request" "$tmp/table"
 export KERNEL_BASE=HEAD^
 commit 'change gfs2' fs/gfs2/file.c=1
-pipeline 'the failures of the base do not count against a pull request' 0 '^gfs2: A.Two: also on the base'
+pipeline 'the failures of the base do not count against a pull request' 0 '^gfs2: A.Two: also on the baseline'
 commit 'break gfs2' A.One=skip A.Two=damage
 pipeline 'a pull request that changes a failure' 1 '^gfs2: A.Two: new: audit fsck_clean'
 check 'CI: a pull request that causes a skip' grep -q '^gfs2: A.One: ran before, and is now skipped' "$tmp/out"
@@ -292,5 +292,5 @@ pipeline 'an inconclusive comparison is no pass' 4 '^races: change: no verdict: 
 unset ONLY
 commit 'break the build' syntax-error=1 A.Race= A.One= A.Two= A.Three=
 commit 'fix the build' fs/gfs2/file.c=5 syntax-error=
-pipeline 'a base that does not compile does not fail the row of try' 0 '^races: .*needs the kernel of --base'
+pipeline 'a base that does not compile does not fail the row of try' 0 '^races: .*needs the kernel of --baseline'
 summary

@@ -203,7 +203,12 @@ fi
 while read -r command options; do
   lab help "$command" --all >"$tmp/help"
   missing=
-  for option in $options; do grep -qE -- "^ +(-[-a-zA-Z]+, *)*$option([ ,]|$)" "$tmp/help" || missing+=" $option"; done
+  for option in $options; do
+    if grep -qE -- "^ +(-[-a-zA-Z]+, *)*$option([ ,]|$)" "$tmp/help"; then continue; fi
+    # The help does not list the earlier spellings of an option.
+    error=$(O2LAB_PARSE_ONLY=1 lab "$command" "$option" 2>&1) || true
+    grep -qF "{\"${command/smoke/run}\", \"$option\"," "$repository/runner/src/cli/old_spellings.cc" && [[ $error != *'unknown option'* ]] || missing+=" $option"
+  done
   check "o2lab $command has its options" test -z "$missing"
 done < <(grep -v '^#' "$data/options")
 

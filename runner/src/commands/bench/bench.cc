@@ -240,9 +240,9 @@ int bench_command(Args& args) {
   args.set_help_footer(
       R"(The peers benchmark compares o2lab with two other tools, using the RAM, CPUs and accelerator of a node:
 - virtme-ng, if vng is in PATH or named by VNG. Both tools are timed from start to exit on the same kernel.
-  The stock kernel is used if the selected kernel has neither 9p nor virtiofs.
+  The kernel patched is used if the selected kernel has neither 9p nor virtiofs.
 - A plain Debian cloud image, timed until it answers over SSH.
-`make bench-peers` builds that image and the stock kernel. A missing tool is not a failure: its row in the
+`make bench-peers` builds that image and the kernel patched. A missing tool is not a failure: its row in the
 table explains how to install it.
 
   o2lab bench peers --rounds 4     two measurements for each tool

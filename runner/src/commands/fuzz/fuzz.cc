@@ -53,7 +53,7 @@ std::string reference_kernel_for(const FuzzArguments& arguments) {
   if (arguments.against == kNoReference) return "";
   if (!arguments.against.empty()) {
     if (const std::string error = flavour_error(arguments.run.repository, arguments.against); !error.empty())
-      fail(ErrorKind::input, "--against {}: {}", arguments.against, error);
+      fail(ErrorKind::input, "--baseline {}: {}", arguments.against, error);
     return arguments.against;
   }
   const KernelRef kernel(arguments.run.flavour);
@@ -89,8 +89,9 @@ int run_fuzz(const FuzzArguments& arguments, FuzzState state, const StopFd& stop
 int fuzz_command(Args& args) {
   FuzzArguments arguments;
   RunOptions& run = arguments.run;
-  add_duration_option(args, "--time", arguments.time,
-                      "How long to search: 90s, 10m, 1h. Findings are still shrunk and confirmed after that")
+  add_duration_option(
+      args, "--budget", arguments.time,
+      "Search for this much real time, such as 90s, 10m or 1h30m. Findings are still shrunk and confirmed after that")
       .shows_default("10m");
   args.add_flag("--until-fail", arguments.until_fail,
                 "End the search at the first finding that is not a known bug");
@@ -98,7 +99,7 @@ int fuzz_command(Args& args) {
       .checked_by([](std::string& name) { return file_system_name_error(name); })
       .shows_default();
   add_kernel_option(args, run.flavour);
-  args.add("--against", arguments.against,
+  args.add("--baseline", arguments.against,
            "Also try each finding on this kernel, or on none. Default: the unpatched kernel, FLAVOUR@none")
       .checked_by(kernel_option_error)
       .shows_type("KERNEL");
@@ -110,15 +111,15 @@ int fuzz_command(Args& args) {
           .in_range(2, kMaxFuzzNodes);
   args.add("--seed", run.seed, "Seed of the volumes and programs. Default: derived from the clock");
   args.add(
-          "--known", arguments.known_file,
-          "File that lists the known bugs, in the format of cases/fuzz-known.toml. Default: that file, and the bugs in cases/bugs")
+          "--known-failures", arguments.known_file,
+          "File that lists the known failures, in the format of cases/fuzz-known.toml. Default: that file, and the bugs in cases/bugs")
       .existing_file();
-  add_known_bugs_option(args, run.known_bugs).excludes(args.declared_option("--known"));
+  add_known_bugs_option(args, run.known_bugs).excludes(args.declared_option("--known-failures"));
   const Args::Option resume =
       args.add("--resume", arguments.resume_dir,
-               "Continue the run in this directory, in a new run directory. --time sets a new total time")
+               "Continue the run in this directory, in a new run directory. --budget sets a new total time")
           .shows_type("DIR");
-  for (const char* other : {"--fs", "--kernel", "--against", "--seed", "--nodes"})
+  for (const char* other : {"--fs", "--kernel", "--baseline", "--seed", "--nodes"})
     resume.excludes(args.declared_option(other));
   add_host_options(args, run);
   args.add("--lab", arguments.lab, "Run the program on standard input in this lab").group("");
@@ -127,13 +128,13 @@ int fuzz_command(Args& args) {
 finding is shrunk, confirmed on new nodes and written to findings/NAME/ in the run directory: steps.sh,
 bug.toml and report.txt. With one --seed, GTEST_TOTAL_SHARDS and GTEST_SHARD_INDEX give each host other programs.
 Exit: 0 no findings but those of known bugs, 1 a new finding, 3 host error, 4 no program ran.
-  o2lab fuzz --time 1h
-  o2lab fuzz --fs gfs2 --time 10m
+  o2lab fuzz --budget 1h
+  o2lab fuzz --fs gfs2 --budget 10m
   o2lab run results/latest/findings/NAME/steps.sh)");
   if (!args.parse()) return 0;
   if (!arguments.lab.empty()) return send_program_to_lab(arguments.lab);
   if (arguments.time && *arguments.time <= Duration::zero())
-    fail(ErrorKind::input, "--time: must be positive, such as 90s, 10m or 1h");
+    fail(ErrorKind::input, "--budget: must be positive, such as 90s, 10m or 1h");
 
   FuzzState state;
   if (resume.was_given()) {
@@ -155,7 +156,7 @@ Exit: 0 no findings but those of known bugs, 1 a new finding, 3 host error, 4 no
   if (resume.was_given() && state.elapsed_seconds >= state.settings.seconds && state.suspects.empty() &&
       state.bugs.empty())
     fail(ErrorKind::input,
-         "--resume {}: the run has already searched for {:.0f} s: set a longer total with --time",
+         "--resume {}: the run has already searched for {:.0f} s: set a longer total with --budget",
          arguments.resume_dir.native(), state.elapsed_seconds);
   return run_supervised([&](const StopFd& stop) { return run_fuzz(arguments, state, stop); });
 }

@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include "base/installed.h"
+
 namespace o2lab {
 
 namespace {
@@ -19,6 +21,12 @@ CheckLevel level_with_label(const std::string& label) {
   return CheckLevel::bad;
 }
 
+/// The JSON output keeps the stored name of a kernel, because scripts look it up.
+std::string item_for_users(const std::string& item) {
+  const std::string prefix = "kernel ";
+  return item.starts_with(prefix) ? prefix + kernel_name_for_users(item.substr(prefix.size())) : item;
+}
+
 }  // namespace
 
 bool lacks_requirement(const std::vector<HostCheckResult>& checks) {
@@ -28,7 +36,8 @@ bool lacks_requirement(const std::vector<HostCheckResult>& checks) {
 std::string host_checks_text(const std::vector<HostCheckResult>& checks) {
   std::string out;
   for (const HostCheckResult& one : checks)
-    out += fmt::format("{:<8} {:<18} {}\n", level_label(one.level), one.checked_item, one.text);
+    out +=
+        fmt::format("{:<8} {:<18} {}\n", level_label(one.level), item_for_users(one.checked_item), one.text);
   return out;
 }
 

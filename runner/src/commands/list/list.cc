@@ -84,11 +84,14 @@ int list_command(Args& args) {
   options.selection = "all";
   args.add("--selection", options.selection,
            "List only the cases that `o2lab run` runs with this --selection")
-      .one_of({"smoke", "lab-test", "standard", "files", "fixes", "all", "nightly"})
+      .one_of({"smoke", "lab-test", "standard", "files", "fixes", "all"}, {"nightly"})
       .shows_default();
   args.add_flag("--json", options.json, "Print JSON");
   args.set_help_footer(
-      "A terminal gets a table. A pipe or a file gets one line for each case, without a header.");
+      R"(A terminal gets a table. Its column SELECTION has lab-test for the cases that run by default, standard for
+the other standard cases, and nightly for the cases that need --selection all.
+A pipe or a file gets one line for each case, without a header. These lines mark all standard cases as
+lab-test, so use --selection lab-test to list the default ones.)");
   if (!args.parse()) return 0;
   load_cases();
   options.omitted_from_lab_test = cases_omitted_on_this_host(repository_root());

@@ -33,7 +33,7 @@ void apply_rerun_verdict(const Night& night, RerunComparison& reruns, const Nigh
   } else if (is_excused_by_base && is_undecided &&
              result.earlier_failure_rate.fraction() < result.latest_failure_rate.fraction()) {
     standing.novelty = Novelty::is_new;
-    standing.explanation = "the base has failed less often, and no reruns show that this is chance";
+    standing.explanation = "the baseline has failed less often, and no reruns show that this is chance";
   }
   if (standing.novelty == Novelty::is_new && reruns.reported_in.empty()) reruns.reported_in = night.name();
   standing.needs_comparison = standing.needs_comparison && is_undecided;

@@ -131,7 +131,7 @@ int morning_command(Args& args) {
       .in_range(1, 10000)
       .shows_default()
       .excludes(night);
-  args.add("--earlier-runs,--against", options.against_runs,
+  args.add("--earlier-runs", options.against_runs,
            "Compare each case with its previous N runs on the same flavour and topology")
       .in_range(1, 1000)
       .shows_default();
@@ -158,9 +158,9 @@ to those that still exist. For runs made with `o2lab run --results DIR`, use `o2
   costs more     a case Cost.* needs over 20 % more disk writes, flushes or cluster messages per operation
   kernel report  reports with the same title and top stack frames count as one, across cases, nodes and runs.
                  Left out are the reports that a passed case provoked or tolerated, and those of the first
-                 expected failure of a case. A known bug adds no lockup, and no report at all while the
+                 known failure of a case. A known bug adds no lockup, and no report at all while the
                  compared runs used one kernel
-  other          fixed, still failing, failing as expected, retried, did not run: do not cause exit code 1
+  other          fixed, still failing, known failure, retried, did not run: do not cause exit code 1
 
 If nothing has changed, about 2 in 100 reports still show a changed duration or failure rate, and each
 flaky case adds up to 1 in 100.

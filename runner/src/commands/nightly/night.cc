@@ -127,7 +127,8 @@ void Night::prune_builds(int days) const {
 void Night::require_free_space() const {
   constexpr uint64_t kMinMib = 512;
   if (const uint64_t mib = free_bytes(options.dir) >> 20; mib < kMinMib)
-    fail(ErrorKind::environment, "{}: no space: {} MiB free, {} MiB are needed: free some, or lower --keep",
+    fail(ErrorKind::environment,
+         "{}: no space: {} MiB free, {} MiB are needed: free some, or lower --keep-nights",
          options.dir.native(), mib, kMinMib);
 }
 

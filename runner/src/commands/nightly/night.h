@@ -25,7 +25,7 @@ struct Night {
 
   std::string name() const { return dir.filename(); }
   int shard_count() const;
-  /// Returns the commit of --base; empty if the night is compared with earlier nights.
+  /// Returns the commit of --baseline; empty if the night is compared with earlier nights.
   std::string base() const;
   /// Lists the files in which the tree differs from the base.
   fs::path changed_files_file() const { return dir / "changed-files"; }

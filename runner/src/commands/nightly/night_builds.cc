@@ -118,7 +118,7 @@ void build_base(Night& night, const Configuration& row, const std::vector<std::s
   // Every failure would be on the base too.
   if (lines_of_file(night.changed_files_file()).empty())
     return write_lines(night.dir_of(row) / "base-error",
-                       {"--base already contains the tested tree: name a commit before the change"});
+                       {"--baseline already contains the tested tree: name a commit before the change"});
   KernelTree tree(night, row);
   tree.check_out(night.base());
   const fs::path root = night.root_of(row, "base"), dir = night.dir_of(row);

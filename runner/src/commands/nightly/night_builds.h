@@ -19,8 +19,8 @@ void fetch_source_of(Night& night, const Configuration& row);
 /// null if the row has another source, which nothing changes.
 std::unique_ptr<TaskLock> hold_tree_at_commit_of_night(Night& night, const Configuration& row);
 
-/// Builds the row, and the commit of --base for it. Leaves the reason for a failure in the file `problem` or
-/// `compile-error` of the configuration.
+/// Builds the row, and the commit of --baseline for it. Leaves the reason for a failure in the file `problem`
+/// or `compile-error` of the configuration.
 ChildResult build_configuration(Night& night, const Configuration& row);
 
 /// Builds the row's column `builds` and what `cases` need, in an empty `root`.

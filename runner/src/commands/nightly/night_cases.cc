@@ -9,6 +9,7 @@
 #include "base/strings.h"
 #include "caseapi/case_shapes.h"
 #include "caseapi/case_stacks.h"
+#include "cli/old_spellings.h"
 #include "commands/nightly/night_accelerators.h"
 #include "commands/nightly/night_builds.h"
 #include "commands/nightly/night_comparison.h"
@@ -144,7 +145,8 @@ std::vector<std::string> run_arguments_for(const Night& night, const Configurati
                                            const std::vector<std::string>& cases,
                                            const std::map<std::string, std::string>& overrides,
                                            const AccelAndClock& of_finding) {
-  std::vector<std::string> words = concatenated({row.options, night.options.run_arguments});
+  std::vector<std::string> words =
+      with_current_spellings("run", concatenated({row.options, night.options.run_arguments}));
   // The row of an investigation has the shape of its finding.
   if (option_value(night.options.run_arguments, "--shape") == kRandomShape)
     replace_option(words, "--shape", option_value(row.options, "--shape").value_or(kRandomShape));
@@ -162,7 +164,7 @@ std::vector<std::string> run_arguments_for(const Night& night, const Configurati
     if (!asks_for_real_time(words)) set_default_option(words, "--topology", kAutoTopology);
   }
   // The night names each case only to schedule it, and a file of accepted failures adds to the known bugs.
-  if (!row.is_planned || option_value(words, "--expected"))
+  if (!row.is_planned || option_value(words, "--known-failures"))
     set_default_option(words, "--known-bugs", "excuse");
   set_default_option(words, "--jobs", night.options.jobs);
   for (const auto& [name, value] : overrides) replace_option(words, name, value);

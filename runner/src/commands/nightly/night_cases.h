@@ -16,7 +16,7 @@ std::vector<std::string> run_arguments_for(const Night& night, const Configurati
 
 bool has_unfinished_run(const Night& night, const Configuration& row);
 
-/// Runs the due cases of this shard. With --base, then runs those with findings on the base.
+/// Runs the due cases of this shard. With --baseline, then runs those with findings on the base.
 ChildResult run_due_cases(Night& night, const Configuration& row);
 
 /// Repeats the failed cases that used to be flaky, until they pass or chance no longer explains the failures.

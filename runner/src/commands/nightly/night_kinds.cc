@@ -12,6 +12,7 @@
 #include "base/strings.h"
 #include "base/user_text.h"
 #include "bugs/bug.h"
+#include "cli/old_spellings.h"
 #include "commands/nightly/night_cases.h"
 #include "kernel/changed_files.h"
 #include "kernel/kernel_ref.h"
@@ -70,8 +71,8 @@ ItemNames list_cost_items(Night& night, const Configuration& row) {
 
 ItemCommand cost_command(Night& night, const Configuration& row, const std::string& item,
                          const fs::path& results) {
-  std::vector<std::string> options = row.options;
-  add_default_option(options, "--against", KernelRef(row.kernel()).base().name() + "@none");
+  std::vector<std::string> options = with_current_spellings("run", row.options);
+  add_default_option(options, "--baseline", KernelRef(row.kernel()).base().name() + "@none");
   return {
       night.o2lab(row, night.root_of(row),
                   concatenated({{"run", item, "--kernel", row.kernel(), "--results", results}, options}))};
@@ -97,7 +98,7 @@ ItemCommand bug_command(Night& night, const Configuration& row, const std::strin
   // Each bug would leave a bundle of more than 100 MB, although its record reproduces it.
   add_default_option(options, "--bundles", "0");
   return {night.o2lab(row, night.root_of(row),
-                      concatenated({{"repro", item, "--both"}, options, {"--results", results}}))};
+                      concatenated({{"repro", item, "--baseline"}, options, {"--results", results}}))};
 }
 
 constexpr const char* kBugNotReproduced = "the bug does not reproduce on its bad kernel";
@@ -168,13 +169,13 @@ std::vector<std::string> arguments_of_suite(const std::string& name, const fs::p
   return {"--suite", suite, "--timeout", "14400", "--", script};
 }
 
-/// `run` takes one --expected, so a file in `options` and that of the suite are written to `combined`.
+/// `run` takes one --known-failures, so a file in `options` and that of the suite are written to `combined`.
 void add_expected_file_of_suite(std::vector<std::string>& options, const std::string& name,
                                 const fs::path& combined) {
   const fs::path shipped = repository_root() / "cases/suites" / (name + ".toml");
   if (!fs::exists(shipped)) return;
   for (size_t i = 0; i < options.size(); ++i) {
-    const std::string prefix = i > 0 && options[i - 1] == "--expected" ? "" : "--expected=";
+    const std::string prefix = i > 0 && options[i - 1] == "--known-failures" ? "" : "--known-failures=";
     if (!options[i].starts_with(prefix)) continue;
     // `run` reports a missing file.
     if (const fs::path own = options[i].substr(prefix.size()); fs::is_regular_file(own)) {
@@ -183,7 +184,7 @@ void add_expected_file_of_suite(std::vector<std::string>& options, const std::st
     }
     return;
   }
-  options.insert(options.end(), {"--expected", shipped.native()});
+  options.insert(options.end(), {"--known-failures", shipped.native()});
 }
 
 ItemCommand suite_command(Night& night, const Configuration& row, const std::string& item,
@@ -201,8 +202,8 @@ ItemCommand suite_command(Night& night, const Configuration& row, const std::str
     options.insert(options.end(), {"-g", "quick", "-r"});
   }
   if (item == "xfstests") add_default_option(options, "--jobs", night.options.jobs);
-  options = concatenated({options, night.options.run_arguments});
-  if (has_option(options, "--expected")) add_default_option(options, "--known-bugs", "excuse");
+  options = with_current_spellings("run", concatenated({options, night.options.run_arguments}));
+  if (has_option(options, "--known-failures")) add_default_option(options, "--known-bugs", "excuse");
   add_expected_file_of_suite(options, item, results.parent_path() / (item + "-expected.toml"));
   ItemCommand out{night.o2lab_with_budget(row, night.root_of(row),
                                           concatenated({{"run", "--kernel", row.kernel()},
@@ -239,7 +240,8 @@ ItemNames list_change_items(Night&, const Configuration&) {
 
 ItemCommand change_command(Night& night, const Configuration& row, const std::string&,
                            const fs::path& results) {
-  if (!fs::exists(night.dir_of(row) / "base-kernels")) return {.skip_reason = "needs the kernel of --base"};
+  if (!fs::exists(night.dir_of(row) / "base-kernels"))
+    return {.skip_reason = "needs the kernel of --baseline"};
   const fs::path root = night.root_of(row);
   // Each kernel has the same name in its own root.
   const KernelRef base("try-base"), changed("try-change");

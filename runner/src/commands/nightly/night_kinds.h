@@ -36,7 +36,7 @@ struct ItemKind {
   bool skips_by_chance = false;  ///< a skipped case of those runs is no loss of coverage
   bool builds_kernels = true;    ///< its commands may read the kernel tree
   bool needs_checkout = false;
-  bool needs_base = false;           ///< its command compares with the kernel of --base
+  bool needs_base = false;           ///< its command compares with the kernel of --baseline
   const char* state_file = nullptr;  ///< a file in `results` that the next night gets
 };
 

@@ -177,7 +177,7 @@ class ConfigurationNotes {
     for (const fs::path& dir : dirs)
       for (const std::string& line : lines_of_file(dir / "problem")) add_problem("problems", line);
     for (const std::string& line : lines_of_file(dir_ / "base-error"))
-      add(Topic::remark, "every failure counts as new, because the base is missing: " + line);
+      add(Topic::remark, "every failure counts as new, because the baseline is missing: " + line);
     for (const std::string& line : lines_of_file(dir_ / "servers-error"))
       add(Topic::remark, "cannot build the servers: " + line);
     for (const std::string& line : lines_of_file(dir_ / "git-error"))
@@ -234,7 +234,8 @@ class ConfigurationNotes {
       }
       const bool has_base = !night_.base().empty();
       const std::string continuing = fmt::format(
-          "{}: {}: {}{}{}", name, has_base ? "also on the base" : "still failing", standing.finding.summary,
+          "{}: {}: {}{}{}", name, has_base ? "also on the baseline" : "still failing",
+          standing.finding.summary,
           has_search && !search->culprit.empty() ? "; caused by " + search->culprit : "", under_tcg);
       keep_open(one.key.name, true, continuing);
       if (standing.novelty != Novelty::is_new) return add(Topic::still_failing, continuing, name);

@@ -87,8 +87,8 @@ std::optional<NightOptions> parse_night_options(Args& args) {
       "End after this time, such as 6h or 1h30m, builds included");
   add("--git", "URL[#BRANCH]", "KERNEL_GIT", out.git, "",
       "Fetch this kernel tree and test it, instead of KERNEL_SRC or Debian's newest kernel");
-  add("--base", "COMMIT", "KERNEL_BASE", out.base, "",
-      "Judge the tree against its merge base with this commit instead of earlier nights, in the configurations that the changed paths concern");
+  add("--baseline", "COMMIT", "KERNEL_BASE", out.base, "",
+      "Compare the tree with its merge base with this commit, instead of with earlier nights, in the configurations that the changed paths concern");
   add("--with", "LIST", kAdditionsVariable, out.additions, "", kWithOptionHelp);
   add("--table", "FILE", "CONFIGURATIONS", out.table, "",
       "Table of configurations, instead of lab/nightly/configurations");
@@ -104,14 +104,14 @@ std::optional<NightOptions> parse_night_options(Args& args) {
       "Shell command that gets the report on its standard input, and O2LAB_HEADLINE, O2LAB_EXIT_CODE and O2LAB_REPORT in its environment");
   add("--dir", "DIR", "NIGHTS", dir, "",
       "Directory for results and state, instead of nightly/ in the results directory");
-  add("--keep", "N|all", "KEEP_NIGHTS", keep, "7",
+  add("--keep-nights", "N|all", "KEEP_NIGHTS", keep, "7",
       "Keep N nights, and the cached builds that were used in the last N days");
   args.add("--export", out.export_dir,
            "Also merge the cases of the night into this new run directory, for a CI system")
       .shows_type("DIR");
   args.add_flag(
       "--plan", out.starts_plan,
-      "Start the night as a fixed plan of LEGS, on the builds of this checkout and without bisection");
+      "For the launchers of `o2lab plan`: start the night as a fixed plan of LEGS, on the builds of this checkout and without bisection");
   args.add_flag(
       "--compare-accelerators", out.compares_in_build,
       "With build: if this host has KVM and is untested, run `o2lab doctor --compare`, so that shards on the same hardware need not");
@@ -143,7 +143,7 @@ std::optional<NightOptions> parse_night_options(Args& args) {
   out.only = split_words(only);
   out.budget = parse_budget(budget);
   out.sample = positive_number_or("", "--sample", sample);
-  out.keep = positive_number_or("all", "--keep", keep);
+  out.keep = positive_number_or("all", "--keep-nights", keep);
   positive_number_or("auto", "--jobs", out.jobs);
   if (out.fail_on != "new" && out.fail_on != "continuing" && out.fail_on != "any")
     fail(ErrorKind::input, "--fail-on {}: must be new, continuing or any", out.fail_on);
@@ -151,7 +151,7 @@ std::optional<NightOptions> parse_night_options(Args& args) {
     fail(ErrorKind::input, "--git and KERNEL_SRC both name a kernel: use only one");
   if (out.starts_plan && (out.action == "build" || !(out.git + out.base + out.table).empty()))
     fail(ErrorKind::input,
-         "--plan runs LEGS on this checkout's builds: omit build, --git, --base and --table");
+         "--plan runs LEGS on this checkout's builds: omit build, --git, --baseline and --table");
   if (out.compares_in_build && out.action != "build")
     fail(ErrorKind::input, "--compare-accelerators: only the action build takes this option: omit it");
   if (!out.export_dir.empty() && fs::exists(out.export_dir))

@@ -150,16 +150,17 @@ class NightActions {
       base = tree.resolve(options_.base);
       if (base.empty() || contains(table.front().kernel(), "/"))
         fail(ErrorKind::input,
-             "--base {}: no such commit: give a git tree that has it as KERNEL_SRC or --git", options_.base);
+             "--baseline {}: no such commit: give a git tree that has it as KERNEL_SRC or --git",
+             options_.base);
       // A CI job fetches only the two commits, and gets the right base from its server.
       if (const std::string fork = tree.merge_base_with(base); fork.empty())
-        fmt::print("== --base {}: the tree has no merge base, so that commit itself is the base\n",
+        fmt::print("== --baseline {}: the tree has no merge base, so that commit itself is the baseline\n",
                    options_.base);
       else
         base = fork;
       table = rows_concerned_by(table, changed_files = tree.changed_files(base));
       if (table.empty())
-        fail(ErrorKind::input, "--base: every configuration has its own KERNEL_SRC: use another table");
+        fail(ErrorKind::input, "--baseline: every configuration has its own KERNEL_SRC: use another table");
     }
     const std::vector<std::string> findings = report_previous_night();
     night_.table = table;
@@ -197,7 +198,7 @@ class NightActions {
   }
 
   bool can_continue() {
-    // The next call with --base may be for another change.
+    // The next call with --baseline may be for another change.
     if (!is_cut_short() || !options_.base.empty() || !night_.base().empty()) return false;
     if (night_.has_plan() && is_plan_outdated(night_)) {
       fmt::print("nightly run {} cannot be resumed: merging its results so far\n", night_.name());

@@ -309,8 +309,7 @@ std::string nightly_report_html(const NightlyReport& nightly, const RunFileLinks
   out += section(
       CaseStatus::flaky, "Flaky",
       "These cases pass and fail without a pattern that a kernel change would explain. Brackets show the 95 % Wilson interval of the failure rate.");
-  out +=
-      section(CaseStatus::known_failure, "Failing as expected", "Known bugs, and entries of expected.toml.");
+  out += section(CaseStatus::known_failure, "Known failures", "Known bugs, and entries of expected.toml.");
   out += duration_changes_html(nightly.duration_changes.faster, links, nightly.duration_changes, "Faster");
   out += retries_html(nightly);
   out += missing_cases_html(nightly, links);

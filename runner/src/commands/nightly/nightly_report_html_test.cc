@@ -74,7 +74,7 @@ TEST(NightlyReportHtml, MostUrgentFirst) {
   for (const char* title :
        {"<h1>2 new failures, 1 case lost its verdict, 1 slowdown, 1 new kernel report; 1 still failing</h1>",
         "New failures", "Without a verdict", ">Slower", "Kernel reports", "Still failing", ">Fixed", ">Flaky",
-        "Failing as expected", "Did not run", "What ran"}) {
+        "Known failures", "Did not run", "What ran"}) {
     const size_t at = page.find(title, last);
     ASSERT_NE(at, std::string::npos) << title;
     last = at;

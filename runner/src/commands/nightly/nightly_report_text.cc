@@ -178,7 +178,8 @@ std::string nightly_report_paragraph(const NightlyReport& nightly) {
   const auto add = [&](size_t n, const char* what) {
     if (n > 0) more.push_back(fmt::format("{} {}", n, what));
   };
-  add(nightly.cases_with_status(CaseStatus::known_failure).size(), "failing as expected");
+  const size_t known = nightly.cases_with_status(CaseStatus::known_failure).size();
+  add(known, known == 1 ? "known failure" : "known failures");
   add(nightly.cases_with_status(CaseStatus::fixed).size(), "fixed");
   add(nightly.cases_with_status(CaseStatus::flaky).size(), "flaky");
   add(static_cast<size_t>(std::ranges::count_if(

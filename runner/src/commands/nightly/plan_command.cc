@@ -39,7 +39,7 @@ struct PlanOptions : CaseChoice {
   std::string plan;  ///< plan file given with --check
 };
 
-/// Parses a --leg value such as "stock:all" (kernel and case selection). The list of cases is filled in
+/// Parses a --leg value such as "patched:all" (kernel and case selection). The list of cases is filled in
 /// later.
 PlannedConfiguration parse_leg(const std::string& text) {
   const size_t colon = text.find(':');
@@ -143,7 +143,7 @@ int plan_command(Args& args) {
   add_cases_option(args, options.patterns);
   args.add(
           "--leg", options.legs,
-          "KERNEL:SELECTION, a kernel flavour and the set of cases to run on it (all, lab-test, standard or nightly); may be repeated; default: stock:all")
+          "KERNEL:SELECTION, a kernel flavour and the set of cases to run on it (all, lab-test, standard or nightly); may be repeated; default: patched:all")
       .repeatable();
   args.add("--shards", options.shards, "Number of hosts that share the nightly run")
       .in_range(1, 1000)
@@ -162,8 +162,8 @@ runs on the same kernel and topology in the history, or else its time in cases/t
 from similar cases.
 A leg omits the cases that an earlier leg runs on the same kernel and topology.
 
-  o2lab plan --leg stock:all --leg debug:all --leg stock:nightly --shards 3 --out night.json
-  GTEST_TOTAL_SHARDS=3 GTEST_SHARD_INDEX=0 o2lab run --plan night.json --leg stock:all
+  o2lab plan --leg patched:all --leg debug:all --shards 3 --out night.json
+  GTEST_TOTAL_SHARDS=3 GTEST_SHARD_INDEX=0 o2lab run --plan night.json --leg patched:all
   o2lab merge --plan night.json shard-*/*/latest
 
 The scripts in lab/nightly/ run these steps on one host or on several.)");

@@ -86,7 +86,7 @@ bool runs_unchanged(const ReproOptions& options, const Bug& bug, const KernelRef
     fail(
         ErrorKind::input,
         "{}: {} needs patches, but the kernel {} is tested as it is: give its source as KERNEL_SRC, with --kernel lab",
-        bug.id, options.both ? "--both" : "the reproducer", kernel.name());
+        bug.id, options.both ? "--baseline" : "the reproducer", kernel.name());
   return kernel.is_external() && !needs_patches;
 }
 
@@ -113,8 +113,9 @@ ReproResult reproduce_bug(const ReproOptions& options, const Bug& reported, cons
   if ((options.both || options.all) && bug.has_good_kernel)
     kernels.good = build_bug_kernel(options.run, bug, flavour, false, stop);
   if (kernels.good && kernels.good->flavour == kernels.bad.flavour)
-    fail(ErrorKind::input, "{}: {} is also the good kernel: give --kernel another version, or omit --both",
-         bug.id, kernel_name_for_users(kernels.bad.flavour));
+    fail(ErrorKind::input,
+         "{}: {} is also the good kernel: give --kernel another version, or omit --baseline", bug.id,
+         kernel_name_for_users(kernels.bad.flavour));
   RunOptions run_options = options.run;
   run_options.run_id = new_run_id();
   run_options.flavour = kernels.bad.flavour;
@@ -204,9 +205,10 @@ static int run_repro(const ReproOptions& options, const StopFd& stop) {
   if (options.all && !options.patterns.empty())
     fail(ErrorKind::input, "repro: give either --all or bug IDs, not both");
   if (options.both && std::ranges::any_of(options.patterns, is_reproducer))
-    fail(ErrorKind::input,
-         "repro: --both needs a bug.toml that names the fix: create one with `{} new-bug ID --from-c FILE`",
-         invoked_program_name());
+    fail(
+        ErrorKind::input,
+        "repro: --baseline needs a bug.toml that names the fix: create one with `{} new-bug ID --from-c FILE`",
+        invoked_program_name());
   if (options.patterns.empty() && !options.all) return list_bugs(options.run.repository);
   kernel_request().reject_unused_config({options.bug_kernel});
   const std::vector<Bug> wanted = load_selected_bugs(options);
@@ -228,9 +230,10 @@ int repro_command(Args& args) {
   args.add(
       "ID|FILE", options.patterns,
       "Directories in cases/bugs/ (none: list them), reproducers (NAME.c, NAME.syz), or the bundle.tar.zst of a failed case, or an extracted bundle");
-  args.add_flag("--all", options.all, "Run every bug, as with --both");
-  args.add_flag("--both", options.both,
-                "Also run the kernel without the bug, alternating with the kernel that has it");
+  args.add_flag("--all", options.all, "Run every bug, as with --baseline");
+  args.add_flag(
+      "--baseline", options.both,
+      "Also run the baseline, the good kernel of bug.toml, alternating with the kernel that has the bug");
   args.add(
           "--kernel", options.bug_kernel,
           "A kernel that bug.toml names; default: the first. You can also give a version of Debian's kernel or your own kernel, as for `o2lab run`. With --all, run only the bugs that name this kernel")
@@ -247,7 +250,7 @@ int repro_command(Args& args) {
       .in_range(0, 1000)
       .shows_default();
   const Args::Option json = args.add_flag("--json", options.json, "Run nothing, and print the bugs as JSON");
-  for (const char* other : {"--all", "--both", "--kernel", "--repeat"})
+  for (const char* other : {"--all", "--baseline", "--kernel", "--repeat"})
     json.excludes(args.declared_option(other));
   add_host_options(args, options.run);
   args.add("--seed", options.run.seed, "Random seed; default: from the clock");
@@ -259,11 +262,11 @@ Both share one vmlinux, so after `make kernel` they build in seconds.
 A bundle is the archive that a failed case writes. It has the program, kernel, image, topology, seed and faults.
 The program in a bundle runs on this host with your permissions: use only bundles that you trust.
 
-Exit: 0 reproduced (with --both, the good kernel also passed often enough), 1 not reproduced,
+Exit: 0 reproduced (with --baseline, the good kernel also passed often enough), 1 not reproduced,
 3 too few runs had a verdict.
 
   o2lab repro                          list the bugs
-  o2lab repro quorum-lock-softirq --both
+  o2lab repro quorum-lock-softirq --baseline
   o2lab repro repro.c                  run a C reproducer on Debian's unpatched kernel
   o2lab repro results/latest/cases/Suite.Name/bundle.tar.zst
   o2lab repro --all --kernel debug     run all bugs of that flavour and print a table)");

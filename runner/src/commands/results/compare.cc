@@ -180,7 +180,7 @@ int compare_command(Args& args) {
           "The two sets of runs to compare, baseline first; each is a run directory, the ID of a stored run or an ID pattern")
       .required()
       .value_count(2, 2);
-  args.add("--cases,--case", options.patterns,
+  args.add("--cases", options.patterns,
            "Compare only cases with this name; the wildcards * and ? are allowed")
       .shows_type("PATTERN")
       .value_count(1, 1);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// o2lab run --against: builds both kernels, selects the cases that can run on both, and compares them.
+// o2lab run --baseline: builds both kernels, selects the cases that can run on both, and compares them.
 #include <fmt/format.h>
 
 #include "base/error.h"
@@ -43,9 +43,9 @@ Rounds::Cases comparable_cases(const RunArguments& options) {
 
 int run_against(const RunArguments& given, const StopFd& stop) {
   RunArguments options = given;
-  reject_gtest_selection("--against");
+  reject_gtest_selection("--baseline");
   if (!options.expected.empty())
-    fail(ErrorKind::input, "--expected has no effect together with --against: omit it");
+    fail(ErrorKind::input, "--known-failures has no effect together with --baseline: omit it");
   reject_unknown_patterns(options.patterns);
   AcceptedCosts accepted_costs(options.run.repository);
   kernel_request().reject_unused_config({options.run.flavour, options.against});
@@ -60,7 +60,7 @@ int run_against(const RunArguments& given, const StopFd& stop) {
       fs::equivalent(load_kernel(options.run.repository, options.run.flavour).dir,
                      load_kernel(options.run.repository, options.against).dir, ignored))
     options.run.warnings.push_back(
-        fmt::format("--against: {} and {} are the same build, so no change is tested",
+        fmt::format("--baseline: {} and {} are the same build, so no change is tested",
                     kernel_name_for_users(options.run.flavour), kernel_name_for_users(options.against)));
   // Each case runs on the two kernels, whichever kernel it names.
   std::vector<RegisteredCase> unpinned;

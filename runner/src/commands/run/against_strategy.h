@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The strategy of `o2lab run --against`: run the same cases on two kernels and compare the results.
+// The strategy of `o2lab run --baseline`: run the same cases on two kernels and compare the results.
 #pragma once
 
 #include <array>
@@ -17,7 +17,7 @@ namespace o2lab {
 /// the two kernels.
 class AgainstStrategy : public Strategy {
  public:
-  /// `cases` must be able to run on both kernels. `other_description` is describe() of the --against kernel.
+  /// `cases` must be able to run on both kernels. `other_description` is describe() of the --baseline kernel.
   AgainstStrategy(const RunArguments& options, Rounds::Cases cases, std::string other_description,
                   int workers, AcceptedCosts accepted_costs = {});
 

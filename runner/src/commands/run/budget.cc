@@ -13,8 +13,7 @@ namespace o2lab {
 void add_budget_option(Args& args, RunArguments& options) {
   add_budget_option(
       args, options.budget_end,
-      "Stop after this much real time, such as 6h, 1h30m or 45s; none: no limit. Cases start in the order of the patterns. Those that do not finish in time are skipped, and --resume runs them")
-      .excludes(args.declared_option("--against"));
+      "Stop after this much real time, such as 6h, 1h30m or 45s; none: no limit. Cases start in the order of the patterns. Those that do not finish in time are skipped, and --resume runs them");
 }
 
 Rounds::Cases in_order_of_patterns(Rounds::Cases cases, const std::vector<std::string>& patterns) {

@@ -7,9 +7,9 @@
 
 namespace o2lab {
 
-/// Returns the failures that are expected in this run: those listed in the file given by --expected, or by
-/// default those in cases/expected.toml and cases/bugs. The default lists do not apply to a reproducer that
-/// the user selects by its full name and runs on a user-supplied kernel.
+/// Returns the failures that are expected in this run: those listed in the file given by --known-failures, or
+/// by default those in cases/expected.toml and cases/bugs. The default lists do not apply to a reproducer
+/// that the user selects by its full name and runs on a user-supplied kernel.
 ExpectedFailures expected_failures_for_run(const RunArguments& options);
 
 }  // namespace o2lab

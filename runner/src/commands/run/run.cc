@@ -58,7 +58,7 @@ void check_options_for_verify(const RunArguments& options) {
   if (!options.against.empty() || !options.suite.empty() || options.runs_xfstests || options.until_fail ||
       options.until_confident > 0 || !options.resume_dir.empty())
     fail(ErrorKind::input,
-         "--known-bugs verify chooses its own trials: omit suites, --against, --resume and --until-...");
+         "--known-bugs verify chooses its own trials: omit suites, --baseline, --resume and --until-...");
 }
 
 int verify_omissions(RunArguments options, const ExpectedFailures& expected, const StopFd& stop) {

@@ -9,7 +9,7 @@ namespace o2lab {
 int run_cases(const RunArguments& options, const StopFd& stop);
 /// Implements `o2lab run --json`.
 int run_cases_printing_json(RunArguments options, const StopFd& stop);
-/// Implements `o2lab run --against`.
+/// Implements `o2lab run --baseline`.
 int run_against(const RunArguments& given, const StopFd& stop);
 /// Calls build_for_cases(), except for a resumed or planned run, which must use the builds that it has
 /// recorded.

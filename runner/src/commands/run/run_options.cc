@@ -5,9 +5,11 @@
 #include <algorithm>
 
 #include "base/installed.h"
+#include "base/option_words.h"
 #include "base/strings.h"
 #include "caseapi/case_shapes.h"
 #include "caseapi/case_stacks.h"
+#include "cli/baseline_option.h"
 #include "cli/cases_option.h"
 #include "cli/command.h"
 #include "cli/plan.h"
@@ -28,7 +30,7 @@ namespace {
 void add_repeat_options(Args& args, RunArguments& options) {
   constexpr const char* group = "Repetitions";
   args.add("--repeat", options.repeat,
-           "Run the selected cases N times; with --against, N times on each kernel")
+           "Run the selected cases N times; with --baseline, N times on each kernel")
       .in_range(1, 1000000)
       .shows_default()
       .group(group);
@@ -39,14 +41,14 @@ void add_repeat_options(Args& args, RunArguments& options) {
   const Args::Option confident =
       args.add(
               "--until-confident", options.until_confident,
-              "Repeat until the failure rate of every case is known with this confidence (for example 0.95): to the precision of --within, or as above or below --rate. With --against, repeat until it is known whether the two rates differ. Runs at most --repeat times; default: no limit")
+              "Repeat until the failure rate of every case is known with this confidence (for example 0.95): to the precision of --within, or as above or below --rate. With --baseline, repeat until it is known whether the two rates differ. Runs at most --repeat times; default: no limit")
           .in_range(0.5, 0.999999)
           .excludes(until_fail)
           .group(group);
   const Args::Option within =
       args.add(
               "--within", options.within,
-              "Precision for --until-confident: the required half-width of the failure rate's confidence interval; with --against, the largest difference at which two rates count as equal. A fraction: 0.1 is ten percentage points")
+              "Precision for --until-confident: the required half-width of the failure rate's confidence interval; with --baseline, the largest difference at which two rates count as equal. A fraction: 0.1 is ten percentage points")
           .needs(confident)
           .in_range(0.001, 0.5)
           .shows_default()
@@ -59,21 +61,24 @@ void add_repeat_options(Args& args, RunArguments& options) {
           .excludes(within)
           .in_range(0.0, 1.0)
           .group(group);
-  args.add(
-          "--against", options.against,
-          "Compare the failure rates on --kernel and on this kernel. Trials run in pairs, in an order chosen by the seed. Takes the same values as --kernel. Exit code: 1 if the rates differ with 95 % confidence (or that of --until-confident), otherwise 0")
-      .checked_by(kernel_option_error)
-      .shows_type("KERNEL")
-      .excludes(until_fail)
-      .excludes(rate)
-      .group(group);
-  args.add("--expected", options.expected,
-           "File that lists the expected failures. Default: cases/expected.toml, which documents the format")
+  // add_xfstests_baseline_option() declares the option for its other values.
+  if (baseline_kind_in(args.arguments()) == BaselineKind::kernel)
+    args.add(
+            "--baseline", options.against,
+            "Compare the failure rates on --kernel and on this kernel. Trials run in pairs, in an order chosen by the seed. Exit code: 1 if the rates differ with 95 % confidence (or that of --until-confident), otherwise 0")
+        .checked_by(kernel_option_error)
+        .shows_type("KERNEL")
+        .excludes(until_fail)
+        .excludes(rate)
+        .excludes(args.declared_option("--budget"))
+        .group(group);
+  args.add("--known-failures", options.expected,
+           "File that lists the known failures. Default: cases/expected.toml, which documents the format")
       .existing_file()
       .group(group);
   args.add(
           "--known-bugs", options.known_bugs,
-          "auto: allow for the bugs in cases/bugs that the kernel may have. excuse: do that also with --expected, and in a reproducer that you name. strict: require the kernel to have all of the lab's fixes, and omit no step. verify: run each omitted step in a trial of its own, up to --repeat times, and exit with 1 if one never fails")
+          "auto: allow for the bugs in cases/bugs that the kernel may have. excuse: do that also with --known-failures, and in a reproducer that you name. strict: require the kernel to have all of the lab's fixes, and omit no step. verify: run each omitted step in a trial of its own, up to --repeat times, and exit with 1 if one never fails")
       .one_of({"auto", "excuse", "strict", "verify"})
       .shows_default()
       .group(group);
@@ -86,12 +91,36 @@ after a rate show the 95 % Wilson interval. If the results decide when the run e
 fixed number of trials. It therefore uses a mixture confidence sequence, and for two kernels a sequential
 test on the pairs. With confidence P, the probability that either is ever wrong stays below 1 - P, however
 often it is checked. This takes about twice as many trials as a fixed sample: 116 passes show with 95 %
-confidence that a rate is below 5 %. Without --until-confident, --against uses Fisher's exact test at the end.
+confidence that a rate is below 5 %. Without --until-confident, --baseline uses Fisher's exact test at the end.
+
+With --xfstests, --baseline also takes the xfstests.tsv of an earlier run, which replaces the shipped results,
+or the word unpatched. That word runs each skipped test and each unexplained failure on the same source
+without patches too, and fails only if the test ends differently there.
 
   o2lab run Workload.NetworkSplit --repeat 20                          3 of 20 failed, 15 % [5.2-36]
   o2lab run Workload.NetworkSplit --until-confident 0.95 --rate 0.05   is the rate below 5 %?
   o2lab run Workload.NetworkSplit --until-confident 0.95 --within 0.1  measure the rate to +/- 10 points
-  o2lab run Workload.NetworkSplit --kernel lab@none --against lab --until-confident 0.99)");
+  o2lab run Workload.NetworkSplit --kernel lab@none --baseline lab --until-confident 0.99)");
+}
+
+void add_xfstests_baseline_option(Args& args, RunArguments& options) {
+  const BaselineKind kind = baseline_kind_in(args.arguments());
+  if (kind == BaselineKind::stored_results)
+    args.add("--baseline", options.xfstests_baseline,
+             "Compare the tests with these results of an earlier run")
+        .existing_file()
+        .needs(args.declared_option("--xfstests"))
+        .group(kXfstestsOptionGroup);
+  if (kind != BaselineKind::unpatched) return;
+  const bool has_xfstests = option_value(args.arguments(), "--xfstests").has_value();
+  const auto select_unpatched = [&options, has_xfstests](const std::string&) {
+    if (!has_xfstests)
+      fail(ErrorKind::input,
+           "--baseline unpatched requires --xfstests: for cases, name a kernel, such as patched@none");
+    options.compares_with_unpatched = true;
+  };
+  args.add_callback<std::string>("--baseline", select_unpatched, "Repeat unexplained results without patches")
+      .group(kXfstestsOptionGroup);
 }
 
 void add_xfstests_run_options(Args& args, RunArguments& options) {
@@ -101,21 +130,7 @@ void add_xfstests_run_options(Args& args, RunArguments& options) {
                 "Start the tests in a random order, which --seed determines")
       .needs(suite)
       .group(kXfstestsOptionGroup);
-  args.add(
-          "--baseline", options.xfstests_baseline,
-          "Compare the tests with this xfstests.tsv of an earlier run. Default: the shipped results of the patched or the unpatched kernel")
-      .shows_type("FILE")
-      .existing_file()
-      .needs(suite)
-      .excludes(args.declared_option("--against"))
-      .group(kXfstestsOptionGroup);
-  args.add_flag(
-          "--compare-unpatched", options.compares_with_unpatched,
-          "Run each skipped test and each unexplained failure on the same source without patches too, and fail only if the test ends differently there")
-      .needs(suite)
-      .excludes(args.declared_option("--against"))
-      .excludes(args.declared_option("--baseline"))
-      .group(kXfstestsOptionGroup);
+  add_xfstests_baseline_option(args, options);
 }
 
 /// Returns true for patterns such as 'Cost.*', with which the default selection would run nothing.
@@ -206,7 +221,7 @@ static void select_cases_and_apply_defaults(RunArguments& options, Args& args) {
   if (given_topology.empty() && selects_cases && !resumes_with_short_timeouts)
     options.run.topology = default_topology(options, options.run);
   if ((options.until_fail || options.until_confident > 0) && options.repeat == 1) options.repeat = 1000000;
-  // A run with --until-confident or --against only counts failures. Minimizing the fault schedule of each
+  // A run with --until-confident or --baseline only counts failures. Minimizing the fault schedule of each
   // failure (--shrink) would waste time, so it is off by default.
   if ((options.until_confident > 0 || !options.against.empty()) &&
       !args.declared_option("--shrink").was_given())
@@ -224,8 +239,8 @@ int run_command(Args& args) {
   add_storage_option(args, options.storages);
   args.add(
           "--selection", options.selection,
-          "Set of cases to run. smoke: ten cases for a quick check after an edit; lab-test: the standard cases that test the most per CPU second, or all that match a PATTERN; standard: all cases except the nightly ones; files: the standard cases for file operations; fixes: all cases for file operations, the fuzzer, and the reproducers of the lab's fixes; all: every case; nightly: every case, with the kernel's default timeouts unless --topology is given")
-      .one_of({"smoke", "lab-test", "standard", "files", "fixes", "all", "nightly"})
+          "Set of cases to run. smoke: ten cases for a quick check after an edit; lab-test: the standard cases that test the most per CPU second, or all that match a PATTERN; standard: all cases except the nightly ones; files: the standard cases for file operations; fixes: all cases for file operations, the fuzzer, and the reproducers of the lab's fixes; all: the standard and the nightly cases")
+      .one_of({"smoke", "lab-test", "standard", "files", "fixes", "all"}, {"nightly"})
       .shows_default();
   add_jobs_option(
       args, options.jobs,
@@ -233,12 +248,12 @@ int run_command(Args& args) {
   const Args::Option plan =
       args.add(
               "--plan", options.plan,
-              "plan.json of a nightly run, as written by `o2lab plan`. The file sets the kernel, the seed and the cases that this host (shard) runs")
+              "Superseded by `o2lab nightly`: the plan.json that `o2lab plan` has written. The file sets the kernel, the seed and the cases that this host (shard) runs")
           .existing_file();
   plan.needs(
       args.add(
               "--leg", options.leg,
-              "Configuration (leg) of the --plan to run. Each leg combines one kernel with one selection of cases, as given to `o2lab plan` (patched:all) or as named in the plan (stock-all)")
+              "Configuration (leg) of the --plan to run. Each leg combines one kernel with one selection of cases, as given to `o2lab plan` (patched:all) or as named in the plan")
           .checked_by([](std::string& name) {
             std::ranges::replace(name, ':', '-');
             return "";
@@ -252,8 +267,8 @@ int run_command(Args& args) {
           "Continue the interrupted run in this directory with its original arguments, seed and shard. Cases that have a verdict do not run again. The only other argument allowed is --budget")
       .shows_type("DIR");
   add_setting_options(args, options.settings);
-  add_repeat_options(args, options);
   add_budget_option(args, options);
+  add_repeat_options(args, options);
   add_suite_options(args, options);
   args.declared_option("--suite").excludes(plan);
   XfstestsOptions xfstests(args);

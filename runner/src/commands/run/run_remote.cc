@@ -48,7 +48,7 @@ namespace {
 
 constexpr const char* kRemoteScriptName = "run.sh";
 constexpr std::array<std::string_view, 5> kOptionsThatNameFiles{"--disk-image", "--topology", "--schedule",
-                                                                "--plan", "--expected"};
+                                                                "--plan", "--known-failures"};
 /// Time limit for an interrupted remote run to write its reports and exit.
 constexpr std::chrono::seconds kRemoteRunShutdownTimeout = 120s;
 /// How long to wait for the remote host to return after the connection is lost, for example by a reboot.
@@ -314,7 +314,7 @@ int run_remote(const RemoteHost& host, const RunArguments& options, const StopFd
   if (!options.against.empty())
     fail(
         ErrorKind::input,
-        "--against builds kernels, which is not supported with a remote --connect: run the command on that host");
+        "--baseline builds kernels, which is not supported with a remote --connect: run the command on that host");
   if (!testing::GTEST_FLAG(output).empty())
     fail(
         ErrorKind::input,

@@ -25,7 +25,7 @@ namespace {
 /// partner of that run on the kernel under test.
 constexpr int kXfstestRerun = 1, kXfstestUnpatched = 2, kXfstestPaired = 3;
 
-/// Returns nothing without --compare-unpatched.
+/// Returns nothing without --baseline unpatched.
 std::optional<std::string> compared_kernel_of(const RunArguments& options) {
   if (!options.compares_with_unpatched) return std::nullopt;
   return KernelRef(options.run.flavour).base().name() + "@none";
@@ -63,13 +63,13 @@ void prepare_unpatched_comparison(const RunArguments& options, const StopFd& sto
   if (load_kernel(options.run.repository, options.run.flavour)
           .info.value("patches", nlohmann::json())
           .empty())
-    fail(ErrorKind::input, "--compare-unpatched: the kernel {} has no patches: omit the option",
+    fail(ErrorKind::input, "--baseline unpatched: the kernel {} has no patches: omit the option",
          kernel_name_for_users(options.run.flavour));
   std::vector<const RegisteredCase*> cases;
   for (const RegisteredCase* one : cases_selected_by(options)) {
     const XfstestName name = split_xfstest_name(one->spec.name), other = mainline_counterpart_of(name);
     if (find_case(case_name_of_xfstest(other)) == nullptr)
-      fail(ErrorKind::input, "--compare-unpatched: {0} is compared with {1}: use -c {1},{0}",
+      fail(ErrorKind::input, "--baseline unpatched: {0} is compared with {1}: use -c {1},{0}",
            name.configuration, other.configuration);
     if (other == name) cases.push_back(one);
   }
@@ -185,7 +185,7 @@ Strategy::Conclusion XfstestsStrategy::conclude(WorkerPool& pool) {
           newly_skipped_xfstests(run.cases, has_own_baseline ? baseline_.outcomes : outcomes);
       !skipped.empty())
     out.remark = run.unmet.emplace_back(fmt::format("{}: these tests are newly skipped: {}",
-                                                    has_own_baseline ? "--baseline" : "--compare-unpatched",
+                                                    has_own_baseline ? "--baseline" : "--baseline unpatched",
                                                     fmt::join(skipped, " ")));
   outcomes.insert(baseline_.outcomes.begin(), baseline_.outcomes.end());
   const std::string kernel = describe(load_kernel(arguments_.run.repository, arguments_.run.flavour));

@@ -21,7 +21,7 @@ struct NamedBaseline {
 /// Reads the file of --baseline, or else the shipped baseline that fits the kernel's fixes.
 NamedBaseline load_xfstests_baseline(const RunArguments& options);
 
-/// Builds the kernel for --compare-unpatched. Throws ErrorKind::input if the tests cannot be compared.
+/// Builds the kernel for --baseline unpatched. Throws ErrorKind::input if the tests cannot be compared.
 void prepare_unpatched_comparison(const RunArguments& options, const StopFd& stop);
 
 class XfstestsStrategy : public RunStrategy {

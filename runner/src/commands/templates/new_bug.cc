@@ -128,7 +128,7 @@ static int run_new_bug(const NewBugOptions& options) {
   if (!source.empty()) copy_script_files(source, text, dir);
   fmt::print(
       "{0}/bug.toml\n{0}/{2}\nFill in each TODO, then run: {3}{4} repro {1}\n"
-      "After adding a fix to [good]: {4} repro {1} --both\n",
+      "After adding a fix to [good]: {4} repro {1} --baseline\n",
       dir.native(), id, name, source.empty() && !is_installed() ? "make runner && " : "",
       invoked_program_name());
   return 0;

@@ -121,9 +121,9 @@ class PatchSummaryWriter {
         return out_.add_paragraph("It changes no code. Nothing was run.");
       case PatchVerdict::same_kernel:
         return out_.add_paragraph(
-            "No case ran it: the base does not compile this change, or compiles it to the same code. The kernel and modules are identical with and without it.");
+            "No case ran it: the baseline does not compile this change, or compiles it to the same code. The kernel and modules are identical with and without it.");
       case PatchVerdict::already_applied:
-        return out_.add_paragraph("It is in the base already. Nothing was run.");
+        return out_.add_paragraph("It is in the baseline already. Nothing was run.");
       case PatchVerdict::does_not_apply:
         out_.add_paragraph(answer_.posted_patches.titles.size() == 1
                                ? "It does not apply:"
@@ -173,7 +173,7 @@ class PatchSummaryWriter {
                     found_.first_suspect_patch, found_.last_suspect_patch),
           3);
     if (answer_.is_point_missing_on_base)
-      out_.add_paragraph("The base never reached this point, so the race itself may be older.");
+      out_.add_paragraph("The baseline never reached this point, so the race itself may be older.");
     const auto& [without, with] = one.finding_counts.rates_in_paired_trials;
     out_.add_paragraph(fmt::format(
         "Repeated, it failed {} of {} times with {}, {} of {} without{}.{}", with.failed, with.ran, subject(),
@@ -220,7 +220,7 @@ class PatchSummaryWriter {
     }
     if (!found_.failing_tests_not_run_on_base.empty())
       return out_.add_paragraph(
-          "Inconclusive: a test fails with it, but on the base the suite ends before that test.");
+          "Inconclusive: a test fails with it, but on the baseline the suite ends before that test.");
     for (const PatchDifference& one : found_.differences)
       if (one.is_undecided() && one.repetitions_abandoned)
         return out_.add_paragraph(fmt::format("Inconclusive: the repetitions of {} gave no verdict.",
@@ -269,7 +269,7 @@ class PatchSummaryWriter {
     out_.add_paragraph(fmt::format("Inconclusive: {} fails later or differently with {}:",
                                    one.example_failed_run.full_name(), subject()));
     out_.add_quote(summary_of(one.finding));
-    out_.add_paragraph("The base may have this bug too, hidden by its own failure:");
+    out_.add_paragraph("The baseline may have this bug too, hidden by its own failure:");
     out_.add_quote(one.base_failure);
   }
 
@@ -295,7 +295,7 @@ class PatchSummaryWriter {
     out_.request_blank_line();
     out_.add_paragraph(trimmed(text), 6);
     if (answer_.sweep)
-      out_.add_list("Failed in the sweep, but not compared with the base:",
+      out_.add_list("Failed in the sweep, but not compared with the baseline:",
                     answer_.sweep->uncompared_failures());
   }
 
@@ -345,7 +345,7 @@ class PatchSummaryWriter {
                                       one.example_failed_run.full_name()));
       }
     for (const std::string& test : found_.failing_tests_not_run_on_base)
-      entries.push_back("failed, never reached on the base: " + test);
+      entries.push_back("failed, never reached on the baseline: " + test);
     out_.add_list("Other differences:", entries);
   }
 
@@ -425,10 +425,10 @@ class PatchSummaryWriter {
   }
 
   void write_base_info() {
-    std::string text = "Base: " + (answer_.base_description.empty()
-                                       ? kernel_name_for_users(answer_.base_kernel_name)
-                                       : fmt::format("{} ({})", answer_.base_description,
-                                                     kernel_name_for_users(answer_.base_kernel_name)));
+    std::string text = "Baseline: " + (answer_.base_description.empty()
+                                           ? kernel_name_for_users(answer_.base_kernel_name)
+                                           : fmt::format("{} ({})", answer_.base_description,
+                                                         kernel_name_for_users(answer_.base_kernel_name)));
     if (!found_.compared_cases.empty())
       text += fmt::format("; {} on {}{}", format_count_with_noun(found_.compared_cases.size(), "case"),
                           found_.min_nodes == found_.max_nodes ? "" : fmt::format("{} to ", found_.min_nodes),
@@ -442,7 +442,7 @@ class PatchSummaryWriter {
   void write_omissions() {
     std::vector<std::string> parts;
     if (const size_t cases = count_skipped_cases(answer_); cases > 0)
-      parts.push_back(format_count_with_noun(cases, "case") + " that the base cannot run");
+      parts.push_back(format_count_with_noun(cases, "case") + " that the baseline cannot run");
     if (const size_t files = answer_.apply_result.left_out.size(); files > 0)
       parts.push_back(format_count_with_noun(files, "file") + " outside the build");
     if (!parts.empty()) out_.add_paragraph(fmt::format("Left out: {}.", fmt::join(parts, ", ")), 2);

@@ -17,10 +17,10 @@ void write_fuzz_finding(SummaryText& out, const PatchFuzzFinding& one, const cha
                         : fmt::format("Inconclusive: the fuzzer has found this with {}:", subject));
   out.add_quote(one.text);
   if (one.state == not_compared)
-    return out.add_paragraph("It has not been repeated on the base, which may have this bug too.");
+    return out.add_paragraph("It has not been repeated on the baseline, which may have this bug too.");
   const auto& [without, with] = one.rates;
   out.add_paragraph(one.state == masked_on_base
-                        ? "The base may have this bug too, hidden by another failure of the program."
+                        ? "The baseline may have this bug too, hidden by another failure of the program."
                         : fmt::format("Repeated, it failed {} of {} times with {}, {} of {} without.",
                                       with.failed, with.ran, subject, without.failed, without.ran));
   out.add_list(fmt::format("The program, from findings/{}/steps.sh:", one.name), split_lines(one.program));
@@ -55,9 +55,9 @@ void write_fuzz_summary(SummaryText& out, const PatchFuzzResult& result, const c
                   format_count_with_noun(static_cast<size_t>(result.programs), "program"), result.file_system,
                   result.seconds, result.is_clean() ? " and found nothing new" : "");
   if (const size_t count = result.count(also_on_base); count > 0)
-    summary += fmt::format(" The base has {} of its findings too.", count);
+    summary += fmt::format(" The baseline has {} of its findings too.", count);
   if (const size_t count = result.count(not_compared); count > 0)
-    summary += fmt::format(" Not tried on the base: {}.", format_count_with_noun(count, "finding"));
+    summary += fmt::format(" Not tried on the baseline: {}.", format_count_with_noun(count, "finding"));
   size_t skipped = 0;
   for (const auto& [bug, count] : result.skipped) skipped += static_cast<size_t>(count);
   if (skipped > 0)

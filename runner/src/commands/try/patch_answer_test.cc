@@ -83,7 +83,7 @@ reproduce on 1 node:
 Series of 2: ocfs2: free the rest
 This is v3; v1, v2 left out. It applies at an offset of 2 lines. It was
 written for another version of localalloc.c (5df34561c551).
-Base: Debian 6.12.122, unpatched (patched@none); 2 cases on 1 to 3
+Baseline: Debian 6.12.122, unpatched (patched@none); 2 cases on 1 to 3
 nodes; 40 more not run.
 To repeat: o2lab try rest.mbx
 )");
@@ -101,7 +101,7 @@ compiles, and that 2 cases end the same without it.
 
 Patch: ocfs2: free the rest
 It applies exactly.
-Base: Debian 6.12.122, unpatched (patched@none); 2 cases on 1 to 3
+Baseline: Debian 6.12.122, unpatched (patched@none); 2 cases on 1 to 3
 nodes.
 To repeat: o2lab try rest.mbx
 )");
@@ -125,7 +125,7 @@ New compiler warnings:
 
 Patch: ocfs2: free the rest
 It applies exactly.
-Base: Debian 6.12.122, unpatched (patched@none); 2 cases on 1 to 3
+Baseline: Debian 6.12.122, unpatched (patched@none); 2 cases on 1 to 3
 nodes.
 To repeat: o2lab try rest.mbx
 )");
@@ -142,7 +142,7 @@ macros, types, init code and vmlinux cannot be probed.
 
 Patch: ocfs2: free the rest
 It applies exactly.
-Base: Debian 6.12.122, unpatched (patched@none); 2 cases on 1 to 3
+Baseline: Debian 6.12.122, unpatched (patched@none); 2 cases on 1 to 3
 nodes.
 To repeat: o2lab try rest.mbx
 )");
@@ -153,7 +153,7 @@ TEST(PatchTestResult, TheBaseDoesNotCompileIt) {
   answer.findings = {};
   answer.kernel_identical_to_base = true;
   EXPECT_TRUE(
-      format_patch_summary(answer).starts_with("No case ran it: the base does not compile this change"));
+      format_patch_summary(answer).starts_with("No case ran it: the baseline does not compile this change"));
   EXPECT_EQ(patch_result_json(answer).at("verdict"), "same_kernel");
   EXPECT_EQ(patch_result_json(answer).at("exit"), 0);
 }
@@ -171,9 +171,10 @@ Cases ran 1 of 1 changed line of code.
 
 Patch: ocfs2: free the rest
 It applies exactly.
-Base: Debian 6.12.122, unpatched (patched@none); 2 cases on 1 to 3
+Baseline: Debian 6.12.122, unpatched (patched@none); 2 cases on 1 to 3
 nodes.
-Left out: 7 cases that the base cannot run, 1 file outside the build.
+Left out: 7 cases that the baseline cannot run, 1 file outside the
+build.
 --selection all adds 31 more cases for this stack.
 To repeat: o2lab try rest.mbx
 )");
@@ -226,7 +227,7 @@ It does not apply, and no part is tried without the others. Patch 1 of
 Use --kernel to name the kernel that it was written for.
 
 Series of 2: ocfs2: free the rest
-Base: patched@none.
+Baseline: patched@none.
 To repeat: o2lab try rest.mbx
 )");
 }

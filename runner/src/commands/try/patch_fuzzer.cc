@@ -12,7 +12,7 @@ namespace o2lab {
 
 namespace {
 
-constexpr const char* kBaseLabel = "the base";
+constexpr const char* kBaseLabel = "the baseline";
 /// Trial::repetition selects the file of a trial, and FuzzStrategy numbers its own trials from 0.
 constexpr unsigned kFirstFuzzRepetition = 1'000'000;
 

@@ -122,7 +122,7 @@ The fuzzer ran 30 programs on ocfs2 in 0 s.
   const nlohmann::json finding = fuzzing().at("findings").at(0);
   EXPECT_EQ(finding.at("state"), "regression");
   EXPECT_THAT(read_file(finding.at("script").get<std::string>()), HasSubstr("node1 punch a"));
-  EXPECT_THAT(conclusion_.html_section, HasSubstr("confirmed on new nodes, not on the base"));
+  EXPECT_THAT(conclusion_.html_section, HasSubstr("confirmed on new nodes, not on the baseline"));
 }
 
 TEST_F(PatchFuzzerTest, FindingThatTheBaseHasTooIsNotBlamedOnThePatch) {
@@ -202,7 +202,7 @@ TEST_F(PatchFuzzerTest, LaterJobDoesNotAddAFindingAgain) {
 TEST_F(PatchFuzzerTest, InconclusiveFindingIsNotReportedAsAbsentFromTheBase) {
   EXPECT_EQ(try_patch(on_base("", "")), 4);
   EXPECT_THAT(read_file(run_dir_ / "findings/wrong-data-punch/report.txt"),
-              testing::Not(HasSubstr("on the base")));
+              testing::Not(HasSubstr("on the baseline")));
 }
 
 TEST_F(PatchFuzzerTest, KernelReportStandsForItsConsequences) {
@@ -300,11 +300,12 @@ TEST_F(PatchFuzzerTest, RaceThatDependsOnTheCheckpointIsNotBlamedOnThePatch) {
 
 TEST_F(PatchFuzzerTest, FindingThatNeverRanOnTheBaseIsNotCalledNew) {
   change_job_ = [&](FuzzJob& job) {
-    job.shrunk.push_back({found_.program, {"wrong-xattr", "a bug of the base"}, {"wrong-xattr"}, 40, true});
+    job.shrunk.push_back(
+        {found_.program, {"wrong-xattr", "a bug of the baseline"}, {"wrong-xattr"}, 40, true});
   };
   EXPECT_EQ(try_patch(on_base("")), 1);
   EXPECT_THAT(text(), testing::Not(HasSubstr("wrong-xattr")));
-  EXPECT_THAT(text(), HasSubstr("Not tried on the base: 1"));
+  EXPECT_THAT(text(), HasSubstr("Not tried on the baseline: 1"));
   EXPECT_EQ(fuzzing().at("findings").at(1).at("state"), "not_compared");
 }
 
@@ -314,7 +315,8 @@ TEST_F(PatchFuzzerTest, InterruptedRunNamesTheFindingThatIsNotShrunkYet) {
     stop_.raise();
   };
   EXPECT_EQ(try_patch(nullptr), 4);
-  EXPECT_THAT(text(), HasSubstr("  kernel-BUG: node 1: kernel BUG\n\nIt has not been repeated on the base"));
+  EXPECT_THAT(text(),
+              HasSubstr("  kernel-BUG: node 1: kernel BUG\n\nIt has not been repeated on the baseline"));
   EXPECT_THAT(text(), testing::Not(HasSubstr("nothing new")));
 }
 

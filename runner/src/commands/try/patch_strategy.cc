@@ -133,7 +133,7 @@ bool PatchStrategy::build_lockdep_kernels() {
       else if (patches > 0)
         answer_.compile_error = fmt::format("with lockdep: {}", error.what());
       else
-        omit_lockdep("the base does not compile with it: " + first_line(error.what()));
+        omit_lockdep("the baseline does not compile with it: " + first_line(error.what()));
       return false;
     }
   return true;
@@ -289,7 +289,7 @@ Strategy::Conclusion PatchStrategy::conclude(WorkerPool& pool) {
     answer_.sweep = options_.sweeper->coverage();
     if (const auto& points = options_.sweeper->incomparable_points(); !points.empty())
       answer_.missing_step =
-          fmt::format("the point {} fails with the change, but the base cannot run its scenario",
+          fmt::format("the point {} fails with the change, but the baseline cannot run its scenario",
                       points.front().full_name());
     std::ranges::copy(options_.sweeper->errors(),
                       std::back_inserter(answer_.findings.results_without_verdict));

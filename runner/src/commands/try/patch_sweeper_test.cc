@@ -119,7 +119,7 @@ TEST_F(PatchSweeperTest, FailedPointIsRepeatedAloneOnBothKernels) {
 
 TEST_F(PatchSweeperTest, BaseThatDoesNotReachThePointHasPassed) {
   EXPECT_EQ(try_patch({{"second", AtPoint::fails}}, {{"second", AtPoint::is_not_reached}}), 1);
-  EXPECT_THAT(format_patch_summary(answer_), HasSubstr("The base never reached this point"));
+  EXPECT_THAT(format_patch_summary(answer_), HasSubstr("The baseline never reached this point"));
 }
 
 TEST_F(PatchSweeperTest, FailureOfBothKernelsIsNoRegressionEvenAtAnotherPlace) {

@@ -189,7 +189,7 @@ TEST(PatchTrialScheduler, ATestThatTheBaseNeverReachesIsNotBroken) {
   const TrialResults oops = suite_of({{"a", ""}}, "oops");
   const SimulatedTry simulation = simulate_suite(oops, suite_of({{"a", ""}, {"b", "old"}}));
   EXPECT_EQ(simulation.verdict(), PatchVerdict::fixes);
-  EXPECT_NE(format_patch_summary(simulation.answer).find("failed, never reached on the base: Suite.s/b"),
+  EXPECT_NE(format_patch_summary(simulation.answer).find("failed, never reached on the baseline: Suite.s/b"),
             std::string::npos);
   EXPECT_EQ(simulate_suite(oops, suite_of({{"a", ""}, {"b", "old"}}, "oops")).verdict(),
             PatchVerdict::inconclusive);

@@ -57,7 +57,7 @@ void report_left_out_cases(const TryArguments& arguments, const CasesToTry& chos
 
 std::vector<std::string> options_for_repeat_command(const TryArguments& options) {
   std::vector<std::string> out;
-  if (options.base != kDefaultBase) out.insert(out.end(), {"--kernel", options.base});
+  if (options.base != kDefaultBase) out.insert(out.end(), {"--kernel", kernel_name_for_users(options.base)});
   if (options.whole) out.emplace_back("--whole");
   if (options.lockdep) out.emplace_back("--lockdep");
   if (options.no_lockdep) out.emplace_back("--no-lockdep");
@@ -190,19 +190,19 @@ int try_command(Args& args) {
   TryArguments options;
   options.jobs = 0;
   options.selection = "standard";
-  apply_kernel_variable(args, {"--base"});
+  apply_kernel_variable(args);
   args.add("PATCH", options.inputs,
            "A mail, mbox or diff, an output directory of git format-patch, or - for standard input");
   args.add(
-          "--kernel,--base", options.base,
-          "Kernel to apply the patches to: a kernel of the lab (debian, patched, debug@none, …), a version of Debian's kernel (7.3, 6.1.0-18-amd64), or a source tree")
+          "--kernel", options.base,
+          "The baseline, to which the patches are applied: a kernel of the lab (debian, patched, debug@none, …), a version of Debian's kernel (7.3, 6.1.0-18-amd64), or a source tree")
       .checked_by([](std::string& name) {
         // kernel-config/try.sh resolves paths and the versions of KERNEL_SRC.
         if (name.starts_with("patched") || (std::ranges::count(name, '.') > 1 && !fs::exists(name)))
           name = KernelRef(name).name();
         return "";
       })
-      .shows_default();
+      .shows_default(kernel_name_for_users(options.base));
   add_with_option_to_kernel(args, options.base, {"--changed-kernel"});
   args.add(
           "--cases", options.patterns,
@@ -220,7 +220,7 @@ int try_command(Args& args) {
                 "Run all cases even after a regression is confirmed");
   add_duration_option(
       args, "--fuzz", options.fuzz_time,
-      "After the cases, fuzz the patched kernel for this long, such as 10m. A finding that the base does not have is a regression");
+      "After the cases, fuzz the patched kernel for this long, such as 10m. A finding that the baseline does not have is a regression");
   add_duration_option(
       args, "--sweep", options.sweep_time,
       "Park tasks in the changed functions and their callers for this long, after recording the scenarios; a running batch of points is finished. 0s omits the sweep. Default: 20m, or 0s with --cases");
@@ -251,7 +251,7 @@ int try_command(Args& args) {
       .excludes(whole)
       .excludes(budget);
   args.add("--changed-kernel", options.built_change.kernel,
-           "For `o2lab nightly`: test this built kernel instead of patches. The base must be built too")
+           "For `o2lab nightly`: test this built kernel instead of patches. The baseline must be built too")
       .excludes(lockdep)
       .excludes(fixes)
       .group("");

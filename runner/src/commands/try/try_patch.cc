@@ -169,7 +169,7 @@ std::vector<std::string> args_to_try_case(const TrySetup& setup, const std::vect
   std::error_code ignored;
   const bool one_file = inputs.size() == 1 && fs::is_regular_file(inputs.front(), ignored);
   std::vector<std::string> out{"try", one_file ? fs::path(inputs.front()).filename().native() : "PATCH"};
-  if (setup.base != kDefaultBase) out.insert(out.end(), {"--kernel", setup.base});
+  if (setup.base != kDefaultBase) out.insert(out.end(), {"--kernel", kernel_name_for_users(setup.base)});
   if (setup.whole) out.emplace_back("--whole");
   // Always name the topology, because its default depends on options that this command omits.
   out.insert(
@@ -221,7 +221,8 @@ PatchTestResult try_patch(const TrySetup& setup, const std::vector<std::string>&
   options.known_bugs_hash = std::hash<std::string>{}(records);
   answer.base_description = describe(base);
   if (setup.requires_fixes && has_patches(base))
-    fail(ErrorKind::input, "--fixes: the base has patches already: omit the option, or use --kernel debian");
+    fail(ErrorKind::input,
+         "--fixes: the baseline has patches already: omit the option, or use --kernel debian");
   const std::string fuzzed = setup.fuzz_time ? prepare_fuzzing(setup, answer.apply_result.paths) : "";
   const CasesToTry chosen = setup.cases(run, answer.apply_result.paths);
   options.cases = chosen.cases;
