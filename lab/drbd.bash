@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Commands for script cases on dual-primary DRBD between node1 and node2; see lab/docs/storage.md. A script needs:
+# Commands for script cases on dual-primary DRBD between node1 and node2; see lab/docs/topologies.md. A script needs:
 #   # Volumes: 2
 #   # Ready: configured
 #   # Modules: drbd

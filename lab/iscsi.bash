@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Commands for script cases in which nodes reach the volume over iSCSI; see lab/docs/storage.md. A script needs:
+# Commands for script cases in which nodes reach the volume over iSCSI; see lab/docs/topologies.md. A script needs:
 #   # Ready: configured
 #   # Modules: iscsi_tcp
 #   # Packages: open-iscsi tgt

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Commands for script cases that export the volume with the kernel's NFS server; see lab/docs/storage.md. A script needs:
+# Commands for script cases that export the volume with the kernel's NFS server; see lab/docs/topologies.md. A script needs:
 #   # Modules: nfsd nfsv4
 #   # Packages: nfs-kernel-server
 #   source "$O2LAB_ROOT/lab/nfs.bash"

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The commands of a script case (o2lab run steps.sh), described in lab/docs/script-cases.md. Bash reads this file first.
+# The commands of a script case (o2lab run steps.sh), described in lab/docs/case-steps.md. Bash reads this file first.
 # runner/src/script/script_run.cc sets the O2LAB_* variables, and script_notes.cc reads the notes that are written here.
 # Local variables start with an underscore, because `local` fails for a name that the script has made readonly.
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Cases that measure the cost of common workloads. They fail only if an operation fails; the costs are judged
-// by comparing two kernels (lab/docs/costs.md).
+// by comparing two kernels (lab/docs/suites.md).
 #include <string>
 
 #include "caseapi/cost_meter.h"

@@ -4,6 +4,15 @@
 # Nodes: 2
 # Ready: configured
 # Timeout: 14400
+#
+# The script formats the disk itself, so it is a script case and not a --suite. It reads these variables:
+#   XFSTESTS          the directory of a built xfstests
+#   OPERATIONS, SEED  fsx's -N and -S; the defaults are 2000 and 1
+#   FSX_OPTIONS       further options of fsx, such as -H for no hole punching
+#   FORMAT            options of mkfs.ocfs2, to test only this format instead of the three below
+# The disk is filled with stale data before each format. The first failure ends the script. steps.log in the directory of the case
+# then has the log of fsx, and file.fsxops has the operations for fsx --replay-ops. The script also fails if fsx completes no
+# operation, or if node 2 never reads the file while fsx runs. A nightly run has the item fsx if $SUITES/xfstests exists.
 fsx=${XFSTESTS-}/ltp/fsx
 fail() { echo "$1" >&2 && exit 1; }
 [[ ${XFSTESTS-} && -f $fsx && -x $fsx ]] || fail "$fsx: no such program: set XFSTESTS to the directory of a built xfstests"

@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Stores the last result of each item of a nightly directory in lab/nightly/tested/, and writes the table of lab/docs/tested.md
+# Stores the last result of each item of a nightly directory in lab/nightly/tested/, and writes the table of lab/docs/dev/tested.md
 # from those files. An item that has not run keeps its stored result, so several nights and hosts add up.
 # Usage: record.sh DIRECTORY [PREFIX]    PREFIX starts the names of another table's configurations, such as schedule-
 #        record.sh --check               exit with 1 if the table differs from the stored results
 set -euo pipefail
 export LC_ALL=C
 
-store=$(dirname "$0")/tested page=$(dirname "$0")/../docs/tested.md
+store=$(dirname "$0")/tested page=$(dirname "$0")/../docs/dev/tested.md
 
 die() {
   printf 'record.sh: %s\n' "$1" >&2

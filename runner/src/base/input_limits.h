@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The limits of size and nesting for all files that o2lab reads. lab/docs/exit-codes.md states them, and
+// The limits of size and nesting for all files that o2lab reads. lab/docs/commands.md states them, and
 // kernel-config/lib/input.sh applies the same sizes to the inputs of a kernel build. Every function here
 // throws ErrorKind::input if a limit is exceeded.
 #pragma once

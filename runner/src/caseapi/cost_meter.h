@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Measures the cost of the operations of a case; see lab/docs/costs.md.
+// Measures the cost of the operations of a case; see lab/docs/suites.md.
 #pragma once
 
 #include <functional>

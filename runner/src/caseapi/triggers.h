@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The faults that wait for a trigger, such as Lab::kill_at() and Lab::hold_at(); see lab/docs/triggers.md.
+// The faults that wait for a trigger, such as Lab::kill_at() and Lab::hold_at(); see lab/docs/case-steps.md.
 #pragma once
 
 #include "caseapi/lab.h"

@@ -39,7 +39,7 @@ namespace o2lab {
 namespace {
 
 /// The selection smoke. A new kernel needs a new checkpoint for each cluster set-up, so these cases share few
-/// set-ups. lab/docs/kernel-changes.md lists what they check.
+/// set-ups. lab/docs/commands.md lists what they check.
 constexpr std::array<std::string_view, 10> kSmokeCases{
     "Heartbeat.KilledNodeIsDeclaredDownInTime",
     "FailoverUser.KilledOfTwoIsRecoveredWhenItsLinkGoes",

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The metrics that describe the cost of a workload; see lab/docs/costs.md.
+// The metrics that describe the cost of a workload; see lab/docs/suites.md.
 #pragma once
 
 #include <array>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// What the user's variables say about the kernel under test (lab/docs/variables.md). No other part of the
+// What the user's variables say about the kernel under test (lab/docs/commands.md). No other part of the
 // program reads these variables.
 #pragma once
 

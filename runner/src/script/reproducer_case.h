@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Runs a reproducer (reproducer/reproducer_file.h) as a case. lab/docs/c-reproducers.md describes the
+// Runs a reproducer (reproducer/reproducer_file.h) as a case. lab/docs/case-steps.md describes the
 // settings and the verdicts.
 #pragma once
 

@@ -78,7 +78,7 @@ std::string unknown_setting_warning(const std::string& comment, bool has_setting
     return "";
   if (is_valid || (row != nullptr && takes_any_text(*row) && !nearest_name(key, {row->name}).empty()))
     return fmt::format("did you mean `{} {}: {}`?", mark, row->name, value);
-  return fmt::format("`{}` is not a setting: use one of lab/docs/script-cases.md, or indent the line",
+  return fmt::format("`{}` is not a setting: use one of lab/docs/case-requirements.md, or indent the line",
                      typed_key);
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The one rule by which `nightly`, `morning`, `compare` and the CI steps decide whether a finding is new.
-// lab/docs/comparing-failures.md describes it.
+// lab/docs/results.md describes it.
 #pragma once
 
 #include <functional>

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Prints the figures of `o2lab sweep` for lab/docs/performance.md, "The sweep". O2LAB is the program.
+# Prints the figures of `o2lab sweep` for lab/docs/dev/benchmarks.md, "The sweep". O2LAB is the program.
 # Usage: sweep_benchmark.sh table RUN_DIR…    the outcomes and the CPU time of these sweeps of one kernel
 #        sweep_benchmark.sh repeat RUN_DIR    run the script of each finding, and count those that fail again
 set -euo pipefail

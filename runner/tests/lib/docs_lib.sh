@@ -47,12 +47,13 @@ problems_of_option_names() { # COMMAND ARGUMENT…
   done
 }
 
-# is_excused KIND ERROR ARGUMENT…: a placeholder is not a valid value, inline code may be a fragment, and --resume reads its
-# directory before the parser runs.
+# is_excused KIND ERROR ARGUMENT…: a placeholder is not a valid value, inline code may be a fragment, --resume reads its
+# directory before the parser runs, and the parser reads the reader's kernel tree.
 is_excused() {
   local word
   [[ $2 != *'unknown option'* && $2 != *'no such command'* ]] || return 1
   [[ $2 != 'o2lab: --resume '*': '* && $2 != *'/progress.jsonl: '* ]] || return 0
+  [[ $2 != *' ~/linux'*': no such file or directory'* ]] || return 0
   [[ $1 != inline || ! $2 =~ required|requires|missing|'At least'|'--resume takes' ]] || return 0
   for word in "${@:3}"; do
     if is_placeholder "$word" && [[ $2 == *"$word"* ]]; then return 0; fi

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Executes the examples of a page of the manual, in a copy of the checkout that has no build/. lab/docs/dev/contributing.md describes
 # the comments that mark an example. The nightly configuration `manual` calls this script.
-# Usage: docs_examples.sh PAGE DIR      runs the examples of lab/docs/PAGE.md, and leaves their results in DIR
+# Usage: docs_examples.sh PAGE DIR      runs the examples of PAGE.md in lab/docs or its dev/, and leaves their results in DIR
 #        docs_examples.sh --print PAGE  prints the examples as a script; PAGE may be a path
 #        docs_examples.sh --list        prints the pages that have examples
 # Exit codes: 0 passed, 1 an example failed, 2 bad usage.
@@ -17,7 +17,10 @@ die() {
 
 print_script() { # PAGE
   local file=$1 script
-  [[ $file == */* ]] || file=$repository/lab/docs/$1.md
+  if [[ $file != */* ]]; then
+    file=$repository/lab/docs/$1.md
+    [[ -f $file ]] || file=$repository/lab/docs/dev/$1.md
+  fi
   [[ -f $file ]] || die "$file: no such page"
   script=$(awk -v page="${file#"$repository"/}" '
     function end_block(    i) {
@@ -69,7 +72,7 @@ clean_up() {
 }
 
 case $#:${1-} in
-  1:--list) grep -l '^<!-- *run' "$repository"/lab/docs/*.md | xargs -d '\n' basename -s .md ;;
+  1:--list) grep -l '^<!-- *run' "$repository"/lab/docs/{,dev/}*.md | xargs -d '\n' basename -s .md ;;
   2:--print) print_script "$2" ;;
   2:[!-]*) run_examples "$1" "$2" ;;
   *) die 'usage: docs_examples.sh PAGE DIR | --print PAGE | --list' ;;

@@ -102,18 +102,37 @@ problems_of_table_of_pages() {
 }
 check_silent 'the indexes link to every page' problems_of_table_of_pages
 
-# shellcheck disable=SC2016 # Markdown
-example=$(sed -n '/^```cpp$/,/^```$/{/^```/!p}' README.md)
-is_example_current() { [[ $example == LAB_CASE* && $(<cases/o2cb/fencing.cc) == *"$example"* ]]; }
-check 'the case in README.md equals its source in cases/o2cb/fencing.cc' is_example_current
-
 check 'the table of tested.md follows from the stored results' lab/nightly/record.sh --check
 
-# bugs.md is generated, and lab/docs/dev is for contributors.
-words=$(find README.md lab/docs -maxdepth 1 -name '*.md' ! -name bugs.md -exec cat {} + | wc -w)
-# The generated rows of tested.md end with a count.
-words=$((words - $(grep -E '\| [0-9]+ \|$' lab/docs/tested.md | wc -w)))
-check "the manual for users has at most 29,300 words (it has $words)" test "$words" -le 29300
+pages_of_part() { sed -n "/^## $1/,/^## /s|^- \[[^]]*\](\([^)]*\)).*|lab/docs/\1|p" lab/docs/README.md; }
+mapfile -t guide < <(pages_of_part Guide)
+mapfile -t reference < <(pages_of_part Reference)
+manual=(lab/docs/README.md "${guide[@]}" "${reference[@]}")
+check 'each page for users is in the guide or in the reference, except the generated list of bugs' \
+  diff <(printf '%s\n' lab/docs/*.md | sort) <(printf '%s\n' "${manual[@]}" lab/docs/bugs.md | sort)
+check "the guide has at most 8 pages (it has ${#guide[@]})" test "${#guide[@]}" -le 8
+check "the reference has at most 11 pages (it has ${#reference[@]})" test "${#reference[@]}" -le 11
+words=$(cat "${guide[@]}" | wc -w)
+check "the guide has at most 7,000 words (it has $words)" test "$words" -le 7000
+words=$(cat "${guide[@]}" "${reference[@]}" | wc -w)
+check "the guide and the reference have fewer than 24,000 words (they have $words)" test "$words" -lt 24000
+words=$(wc -w <lab/docs/README.md)
+check "the index with the glossary has at most 400 words (it has $words)" test "$words" -le 400
+for page in "${guide[@]}"; do check "$page opens with an example and its output" grep -qx '```text' <(head -n 25 "$page"); done
+readme_lines=$(wc -l <README.md)
+check "README.md fits on two screens of 50 lines (it has $readme_lines)" test "$readme_lines" -le 100
+
+# The parser accepts the earlier spellings, so the check of the commands does not find them.
+old_spellings() {
+  grep -nE -e '--(against|base|both|case|compare-unpatched|expected|known|time|selection nightly)([^a-z-]|$)|(--kernel |KERNEL=)stock' "$@" || true
+}
+check_silent 'the pages for users have no earlier spelling' old_spellings README.md "${manual[@]}"
+
+# The records name the tool or the case that found a bug. Those that a review of the code found do not count.
+found=$(lab repro --json | jq '[.[] | select(.bad.patches - (.good // .bad).patches == []) | .source
+  | select(any(startswith("found")) and (any(test("review|reading")) | not))] | length')
+claimed=$(tr '\n' ' ' <README.md | grep -oP 'has found more than \K[0-9]+')
+check "README.md claims no more bugs than the records have ($found)" test "$found" -gt "$claimed"
 
 # problems_of_list PAGE MINIMUM NAMES: the page must have each name in backquotes, optionally with arguments. MINIMUM detects a
 # pattern that no longer finds the names in the code.
@@ -146,14 +165,14 @@ list_events() {
 
 check_list() { check_silent "$1 lists $2" problems_of_list "$1" "${@:3}"; }
 check_list commands.md 'every command' 27 "o2lab ${o2lab_commands//$'\n'/$'\n'o2lab }"
-check_list faults.md 'every fault' 25 "$fault_kinds"
+check_list case-steps.md 'every fault' 25 "$fault_kinds"
 check_list topologies.md 'every key' 27 "$(list_topology_keys)"
 check_list topologies.md 'every topology' 15 "$(basename -s .toml lab/*.toml)"
-check_list audits.md 'every audit' 15 "$(list_audits)"
-check_list audits.md 'every cause of a death' 10 "$(strings_in_function judge/fence_oracle.cc 'name_of(Cause' | grep '^[a-z]')"
+check_list results.md 'every audit' 15 "$(list_audits)"
+check_list results.md 'every cause of a death' 10 "$(strings_in_function judge/fence_oracle.cc 'name_of(Cause' | grep '^[a-z]')"
 check_list dev/events.md 'every event' 90 "$(list_events)"
-check_list case-api.md 'every option' 30 "$(sed -nE 's/^(inline )?CaseOption ([A-Za-z]+)\(.*/\2/p' runner/src/caseapi/case_spec.h)"
-check_list script-cases.md 'every setting' 14 "$(strings_in_function caseapi/settings_table.cc '& all_settings() {' | grep -xE '[A-Z][A-Za-z]+')"
+check_list case-requirements.md 'every option' 30 "$(sed -nE 's/^(inline )?CaseOption ([A-Za-z]+)\(.*/\2/p' runner/src/caseapi/case_spec.h)"
+check_list case-requirements.md 'every setting' 14 "$(strings_in_function caseapi/settings_table.cc '& all_settings() {' | grep -xE '[A-Z][A-Za-z]+')"
 
 # The examples run on nodes at night. Here they are only extracted, and the extraction is tested with a page that needs no nodes.
 for page in getting-started writing-cases; do

@@ -88,9 +88,9 @@ sed -i 's|"S"|"Bug"|; s|"A"|"A/good"|' "$tmp/run/results.json"
 "$tmp/lab/record-times.sh" "$tmp/run" >/dev/null
 check 'record-times.sh accepts a run of o2lab repro' grep -q $'^Bug.A\t' "$tmp/cases/times.tsv"
 
-mkdir "$tmp/lab/nightly" "$tmp/lab/docs"
+mkdir -p "$tmp/lab/nightly" "$tmp/lab/docs/dev"
 cp "$repository/lab/nightly/record.sh" "$tmp/lab/nightly/"
-printf '%s\n' '| configuration |' '|---|' '| old |' '' '| other |' >"$tmp/lab/docs/tested.md"
+printf '%s\n' '| configuration |' '|---|' '| old |' '' '| other |' >"$tmp/lab/docs/dev/tested.md"
 record_night() {
   jq -n "{configurations: {idle: {cells: {a: {}}}, main: {kernel: \"K\", cells: ($1 | map_values({result: .}))}}}" >"$tmp/run/matrix.json"
   "$tmp/lab/nightly/record.sh" "$tmp/run" >/dev/null
@@ -98,6 +98,6 @@ record_night() {
 record_night '{a: "known", b: "fail", c: "error", removed: "skip"}'
 record_night '{a: null, b: "pass", c: null, new: null}'
 check 'record.sh adds up nights, and changes only its table' \
-  test "$(tr -d '`' <"$tmp/lab/docs/tested.md" | paste -sd/)" = '| configuration |/|---|/| main | K | 1 | 1 | 0 | 1 | 1 |//| other |'
+  test "$(tr -d '`' <"$tmp/lab/docs/dev/tested.md" | paste -sd/)" = '| configuration |/|---|/| main | K | 1 | 1 | 0 | 1 | 1 |//| other |'
 
 summary

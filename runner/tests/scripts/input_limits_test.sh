@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Gives the program and the kernel build scripts each kind of file, too large or nested too deeply, and expects one line and the
-# exit code 2. The limits come from the table in lab/docs/exit-codes.md. Large files are sparse, and the memory is limited, so a
+# exit code 2. The limits come from the table in lab/docs/commands.md. Large files are sparse, and the memory is limited, so a
 # program that reads them fails.
 # Usage: O2LAB=build/o2lab runner/tests/scripts/input_limits_test.sh
 set -euo pipefail
@@ -23,7 +23,7 @@ any=Storage.AdjacentSectorsOfAllNodesAreAllKept
 if ! grep -qa __asan_init "$O2LAB"; then ulimit -v $((1 << 20)); fi
 
 # stated_limit TEXT: prints the limit in the manual's first row that contains TEXT.
-stated_limit() { sed -n '/^## Input limits/,/^## R/p' "$repository/lab/docs/exit-codes.md" | grep -F -- "$1" | sed -E -e '2,$d' -e 's/.*\| (.+) \|$/\1/'; }
+stated_limit() { sed -n '/^## Input limits/,/^## /p' "$repository/lab/docs/commands.md" | grep -F -- "$1" | sed -E -e '2,$d' -e 's/.*\| (.+) \|$/\1/'; }
 repeated() { awk -v text="$1" -v count="$2" 'BEGIN { while (count--) printf "%s", text }'; }
 
 # refused NAME REGEX COMMAND…: checks the exit code 2, and that stderr is one short line that matches.

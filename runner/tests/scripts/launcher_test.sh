@@ -48,7 +48,7 @@ check 'o2lab runs in the current directory' grep -q -- "--workdir $tmp " "$tmp/c
 check 'messages name the launcher' grep -qF "O2LAB_CALLED_AS=$launcher " "$tmp/calls"
 check 'the container is reused' was_not_restarted
 
-mapfile -t documented < <(grep '^|' "$repository/lab/docs/variables.md" | cut -d'|' -f2 | grep -oE '[A-Z][A-Z0-9_]+')
+mapfile -t documented < <(sed -n '/^## Variables/,/^## /p' "$repository/lab/docs/commands.md" | grep '^|' | cut -d'|' -f2 | grep -oE '[A-Z][A-Z0-9_]+')
 launch "${documented[@]/%/=$tmp/value}" TERM=xterm UNLISTED=1 "$launcher" list
 check 'exactly the variables of the manual are passed on' \
   diff <(printf '%s\n' HOME TERM KERNEL_CONFIG "${documented[@]}" | sort -u) <(grep -oP -- '--env=\K\w+' "$tmp/calls" | sort -u)
@@ -80,7 +80,7 @@ mkdir -p copy/lab/make
 cp -r "$repository/lab/container" copy/lab
 touch copy/Makefile copy/lab/make/install-packages.sh
 launch copy/lab/container/o2lab make
-check 'a missing table of variables is an error' grep -q 'lab/docs/variables.md: cannot read' "$tmp/out"
+check 'a missing table of variables is an error' grep -q 'lab/docs/commands.md: cannot read' "$tmp/out"
 
 echo 9 >"$tmp/processes"
 launch XDG_STATE_HOME="$tmp/other" "$launcher" down

@@ -158,7 +158,7 @@ ItemNames list_suite_items(Night&, const Configuration& row) {
   return all;
 }
 
-/// The commands are those of lab/docs/external-suites.md.
+/// The commands are those of lab/docs/suites.md.
 std::vector<std::string> arguments_of_suite(const std::string& name, const fs::path& suite) {
   const fs::path scripts = repository_root() / "cases/suites";
   if (name == "fsx") return {scripts / "fsx.sh"};

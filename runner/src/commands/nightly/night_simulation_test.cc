@@ -17,7 +17,7 @@ namespace o2lab::night_simulation_test {
 constexpr int kCpus = 32;
 constexpr double kTick = 0.2;
 
-// These figures are from lab/docs/performance.md.
+// These figures are from lab/docs/dev/benchmarks.md.
 constexpr double kCpuSecondsOfModules = 152, kCpuSecondsOfKernel = 18 * 60;
 constexpr size_t kPointsOfSweep = 122;
 // These are assumed. They keep one CPU busy.

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The table of configurations of a nightly run (lab/docs/nightly.md).
+// The table of configurations of a nightly run (lab/docs/commands.md).
 #pragma once
 
 #include <map>
