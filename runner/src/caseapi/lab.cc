@@ -5,13 +5,11 @@
 
 #include "base/pass_time.h"
 #include "cluster/volume_disks.h"
-#include "disk/disk_log.h"
 #include "fault/fault_effect.h"
 #include "judge/clock_lag.h"
 #include "judge/fence_interval.h"
 #include "stack/o2cb_events.h"
 #include "stack/o2cb_script.h"
-#include "storage/volume_devices.h"
 
 namespace o2lab {
 
@@ -23,19 +21,6 @@ nlohmann::json expected_death_fields(Cause cause, Window window, const Topology&
           {"hz", topology.hz},
           {"from_ns", Duration(window.not_before).count()},
           {"to_ns", Duration(window.within).count()}};
-}
-
-/// Returns whether `request` is a completed heartbeat write of `node`.
-bool is_heartbeat_write(const DiskRequest& request, const HeartbeatRegion& region, int node) {
-  return request.kind == DiskRequest::Kind::write && request.done() &&
-         region.slot_of(request.offset) == region.numbers.number_of(node);
-}
-
-HeartbeatBlock block_by_node(HeartbeatBlock block, const NodeNumbers& numbers) {
-  // A slot that was never written has the number 0.
-  if (block.checksum != 0 || block.node != 0) block.node = numbers.node_of(block.node);
-  block.slot = numbers.node_of(block.slot);
-  return block;
 }
 
 /// Returns the heartbeat region for a disk fault that selects or spares it.
@@ -143,12 +128,7 @@ O2cb& Lab::o2cb() {
 }
 
 Schedule Lab::make_schedule(int rounds) {
-  Schedule schedule = o2lab::make_schedule(seed_, spec_.nodes, rounds);
-  // Of two nodes that lose each other, the one with the higher number is fenced.
-  for (ScheduleRound& round : schedule.rounds)
-    if (spec_.nodes == 2 && round.blow == FatalFault::isolation)
-      round.victim = topology().numbers.highest_of({1, 2});
-  return use_schedule(schedule);
+  return use_schedule(o2lab::make_schedule(seed_, spec_.nodes, rounds, topology().numbers));
 }
 
 Schedule Lab::use_schedule(const Schedule& own) {
@@ -401,33 +381,6 @@ void Lab::expect_report(ReportKind kind, const std::string& text) {
   record_.expect_report(kind, text);
 }
 
-std::vector<HeartbeatBlock> Lab::read_heartbeat(const HeartbeatRegion& region, int volume) {
-  std::vector<HeartbeatBlock> blocks =
-      decode_heartbeat(cluster_.disk(volume).read(region.start_byte, region.bytes()), region.block_bytes);
-  for (HeartbeatBlock& block : blocks) block = block_by_node(block, topology().numbers);
-  std::ranges::sort(blocks, {}, &HeartbeatBlock::slot);
-  return blocks;
-}
-
-std::optional<TimePoint> Lab::last_heartbeat_write(Node& node, const HeartbeatRegion& region,
-                                                   TimePoint before, int volume) {
-  DiskLog log(cluster_.path(node.number(), volume).log_file());
-  log.refresh();
-  std::optional<TimePoint> last;
-  for (const DiskRequest& request : log.requests())
-    if (is_heartbeat_write(request, region, node.number()) && *request.finished <= before)
-      last = *request.finished;
-  return last;
-}
-
-std::vector<HeartbeatWrite> Lab::heartbeat_writes_of(Node& node, int volume) {
-  DiskLog log(cluster_.path(node.number(), volume).log_file());
-  log.refresh();
-  std::vector<HeartbeatWrite> writes = heartbeat_writes(log.requests(), heartbeat_region(volume));
-  for (HeartbeatWrite& write : writes) write.block = block_by_node(write.block, topology().numbers);
-  return writes;
-}
-
 std::unique_ptr<Appender> Lab::append(Node& node, const std::string& file, Duration pause) {
   auto writer =
       std::make_unique<Appender>(node, hub_, file, pause > Duration::zero() ? pause : default_write_pause());
@@ -469,35 +422,6 @@ Event Lab::wait_node_event(int observer, int node, const std::string& what, size
                              event.fields.value("event", "") == what &&
                              event.fields.value("node", "") == std::to_string(node);
                     });
-}
-
-void Lab::wait_heartbeat_write(Node& node, int volume) {
-  const HeartbeatRegion region = heartbeat_region(volume);
-  const size_t position = events_.position();
-  const TimePoint since = Clock::now();
-  const VolumeDevices devices(events_.since(0, VolumeDevices::is_relevant));
-  const auto beat_after = [&](TimePoint from) {
-    return [&, from](const Event& event) {
-      return event.node == node.number() && devices.volume_of_heartbeat(event) == volume && event.at > from;
-    };
-  };
-  // A node has no heartbeat trace events if the case loaded its modules itself.
-  const bool traced = !events_.since(0, beat_after(since - 2 * Topology::heartbeat_period)).empty();
-  std::optional<TimePoint> written;
-  wait_until(fmt::format("a heartbeat write of {}", node.name()), 2 * Topology::heartbeat_period + 3s, [&] {
-    DiskLog log(cluster_.path(node.number(), volume).log_file());
-    log.refresh();
-    // A disk write that a fault has delayed until now keeps its original start time, so the write does not
-    // count as a new heartbeat.
-    for (const DiskRequest& request : log.requests())
-      if (request.at > since && is_heartbeat_write(request, region, node.number())) written = request.at;
-    return PredicateResult{written.has_value(), "none yet"};
-  });
-  if (!traced) return;
-  // Also wait until the node has seen the write complete. If it were frozen earlier, its write timeout would
-  // still count from the previous write.
-  wait_event(fmt::format("{} to see its heartbeat written", node.name()), position, 10s,
-             beat_after(*written - Topology::heartbeat_period / 2));
 }
 
 }  // namespace o2lab

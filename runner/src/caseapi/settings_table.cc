@@ -3,10 +3,10 @@
 #include <fmt/format.h>
 
 #include "base/strings.h"
-#include "caseapi/case_shapes.h"
 #include "caseapi/series_parts.h"
 #include "caseapi/setting_values.h"
 #include "caseapi/settings.h"
+#include "caseapi/shape_settings.h"
 #include "caseapi/topology_file.h"
 #include "cluster/node_name.h"
 #include "cluster/requirements_text.h"
@@ -100,48 +100,6 @@ void set_cluster_name(const SettingValue& value, Topology& out) {
         value,
         fmt::format("\"{}\" is not 1 to 16 letters and digits, as the on-disk format requires", value.text));
   out.cluster = value.text;
-}
-
-/// Splits a list at blanks and commas.
-std::vector<SettingValue> items_of_list(SettingValue list) {
-  std::ranges::replace(list.text, ',', ' ');
-  std::vector<SettingValue> items;
-  for (const std::string& word : split_words(list.text)) items.push_back({list.name, word, list.place});
-  if (items.empty()) reject_setting(list, "the value is missing");
-  return items;
-}
-
-void set_node_numbers(const SettingValue& value, Topology& out) {
-  if (value.text == "imported") return;  // see complete_shape()
-  std::vector<int> numbers;
-  for (const SettingValue& item : items_of_list(value)) {
-    numbers.push_back(number_of(item, 0, kMaxNodeNumber));
-    if (std::ranges::count(numbers, numbers.back()) > 1)
-      reject_setting(value, fmt::format("two nodes have the number {}: give each its own", numbers.back()));
-  }
-  out.numbers = NodeNumbers(numbers);
-  out.shape.clear();
-}
-
-/// Parses "node2 node3" or "2 3".
-template <class TopologyOrCase>
-void set_read_only_nodes(const SettingValue& value, TopologyOrCase& out) {
-  out.read_only_nodes.clear();
-  for (SettingValue item : items_of_list(value)) {
-    if (item.text.starts_with("node")) item.text.erase(0, 4);
-    out.read_only_nodes.insert(number_of(item, 1, 16));
-  }
-}
-
-/// An option applies to all cases of a run, so it changes only those that hold under any shape.
-void set_case_shape(const SettingValue& value, CaseSpec& out) {
-  std::vector<std::string> choices = shape_names();
-  choices.emplace_back(value.is_in_header ? "any" : kRandomShape);
-  const std::string name = choice_of(value, choices);
-  if (name == "any")
-    out.shape_freedom = ShapeFreedom::any;
-  else if (value.is_in_header || out.manual || out.shape_freedom != ShapeFreedom::none)
-    out.shape = name;
 }
 
 void set_dlm_protocol(const SettingValue& value, Topology& out) {
@@ -376,8 +334,8 @@ const std::vector<Setting>& all_settings() {
       {.name = "ReadOnly",
        .toml_key = "disk.read_only",
        .toml_type = TomlType::integer_list,
-       .to_topology = set_read_only_nodes<Topology>,
-       .to_case = set_read_only_nodes<CaseSpec>,
+       .to_topology = [](const SettingValue& v, Topology& t) { t.read_only_nodes = read_only_nodes_of(v); },
+       .to_case = [](const SettingValue& v, CaseSpec& c) { c.read_only_nodes = read_only_nodes_of(v); },
        .mistake = "(node|[-0-9, ])+"},
       {.name = "Format",
        .option = "--format",

@@ -34,7 +34,8 @@ class PortableRandom {
   std::mt19937_64 engine_;
 };
 
-ScheduleRound make_random_fault_round(PortableRandom& random, int nodes, bool must_be_fatal) {
+ScheduleRound make_random_fault_round(PortableRandom& random, int nodes, const NodeNumbers& numbers,
+                                      bool must_be_fatal) {
   ScheduleRound round;
   round.lead = std::chrono::milliseconds(1000 + 500 * random.below(7));
   for (size_t remaining = random.below(3); remaining > 0; --remaining) {
@@ -49,8 +50,8 @@ ScheduleRound make_random_fault_round(PortableRandom& random, int nodes, bool mu
   if (!is_fatal_round && !must_be_fatal) return round;
   round.blow = fatal;
   // When two nodes lose each other, quorum chooses the victim, whichever was cut off.
-  const bool other_fences =
-      fatal == FatalFault::isolation && nodes == 2 && !decide_quorum(victim, {1, 2}, {victim}).fences;
+  const bool other_fences = fatal == FatalFault::isolation && nodes == 2 &&
+                            !decide_quorum(victim, {1, 2}, {victim}, numbers).fences;
   round.victim = other_fences ? 3 - victim : victim;
   return round;
 }
@@ -197,13 +198,14 @@ const char* name_of(TolerableFault fault) {
   return "?";
 }
 
-Schedule make_schedule(uint64_t seed, int nodes, int rounds) {
+Schedule make_schedule(uint64_t seed, int nodes, int rounds, const NodeNumbers& numbers) {
   if (nodes < 2 || nodes > kMaxScheduleNodes)
     fail(ErrorKind::input, "a fault schedule needs 2 to {} nodes, not {}", kMaxScheduleNodes, nodes);
   if (rounds < 1) fail(ErrorKind::input, "a fault schedule needs at least one round, not {}", rounds);
   Schedule schedule{seed, nodes, {}};
   PortableRandom random(seed);
-  for (int i = 0; i < rounds; ++i) schedule.rounds.push_back(make_random_fault_round(random, nodes, i == 0));
+  for (int i = 0; i < rounds; ++i)
+    schedule.rounds.push_back(make_random_fault_round(random, nodes, numbers, i == 0));
   return schedule;
 }
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/clock.h"
+#include "base/node_numbers.h"
 
 namespace o2lab {
 
@@ -70,7 +71,7 @@ struct Schedule {
 /// Generates a schedule with at least one fatal fault. `nodes` must be at least 2 and `rounds` at least 1.
 /// With two nodes an isolation always kills node 2, as quorum decides (o2quo_make_decision() in
 /// fs/ocfs2/cluster/quorum.c).
-Schedule make_schedule(uint64_t seed, int nodes, int rounds);
+Schedule make_schedule(uint64_t seed, int nodes, int rounds, const NodeNumbers& numbers = {});
 
 /// Describes the faults of a round in one line, for messages.
 std::string describe(const ScheduleRound& round);

@@ -39,6 +39,10 @@ TEST(Schedule, GeneratedSchedulesAreValid) {
       if (has_fatal_fault(round, FatalFault::isolation)) {
         EXPECT_EQ(round.victim, 2);
       }
+    for (const ScheduleRound& round : make_schedule(seed, 2, 3, NodeNumbers({200, 0})).rounds)
+      if (has_fatal_fault(round, FatalFault::isolation)) {
+        EXPECT_EQ(round.victim, 1);
+      }
     const Schedule schedule = make_schedule(seed, 3, 4);
     EXPECT_TRUE(schedule.rounds.at(0).blow);
     for (const ScheduleRound& round : schedule.rounds) {

@@ -128,10 +128,11 @@ O2cbStanza choose_o2cb_cluster(const O2cbConfiguration& in, ImportedCluster& out
 }
 
 size_t count_o2cb_nodes(const O2cbConfiguration& in, const O2cbStanza& cluster, ImportedCluster& out) {
-  std::set<int> numbers;
+  std::vector<int>& numbers = out.numbers;
   for (const O2cbStanza& node : in.find("node", "cluster", cluster.required("name"))) {
-    out.numbers.push_back(node.number("number", 0, 254));
-    if (!numbers.insert(out.numbers.back()).second) node.reject("number", "another node has that number");
+    numbers.push_back(node.number("number", 0, 254));
+    if (std::ranges::count(numbers, numbers.back()) > 1)
+      node.reject("number", "another node has that number");
   }
   if (numbers.empty() || numbers.size() > kMaxImportedNodes)
     fail(ErrorKind::input,
