@@ -248,7 +248,7 @@ std::span<const FuzzCall> first_batch(std::span<const FuzzCall> calls) {
   const auto involves_lab = [](const FuzzCall& call) {
     const Op kind = call.operation.kind;
     return kind == Op::held_write || (kind >= Op::fail_reads && kind <= Op::kill) || kind == Op::mount ||
-           kind == Op::umount || (kind >= Op::slow_disks && kind <= Op::lose_changes);
+           kind == Op::umount || call.operation.has(op_trait::kFailoverStep);
   };
   const FuzzCall& first = calls.front();
   size_t size = 1;

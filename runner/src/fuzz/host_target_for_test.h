@@ -69,8 +69,7 @@ class HostFuzzTarget : public FuzzTarget {
       // These calls would affect the whole host.
       const bool is_skipped = one.kind == Op::syncfs || one.kind == Op::drop_caches || one.kind == Op::fill ||
                               (one.kind >= Op::fail_reads && one.kind <= Op::kill) || one.kind == Op::mount ||
-                              one.kind == Op::umount ||
-                              (one.kind >= Op::slow_disks && one.kind <= Op::lose_changes);
+                              one.kind == Op::umount || one.has(op_trait::kFailoverStep);
       results.push_back(is_skipped || is_doomed(calls.subspan(&call - calls.data()))
                             ? FuzzCallResult()
                             : exchange_with_owner_access(call));

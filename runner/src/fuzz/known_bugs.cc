@@ -107,11 +107,7 @@ std::string failed_call_of(const std::string& symptom) {
 /// rename or a copy connects to such a file.
 bool is_in_file_of_trigger(const FuzzFinding& finding, const FuzzProgram& program,
                            const FuzzProgram& reduced) {
-  // The detail begins with the call, such as "node1 read a offset=0 length=1:".
-  const std::vector<std::string> call = split_words(finding.detail.substr(0, finding.detail.find(':')));
-  int directory = 0;
-  for (const std::string& word : call)
-    if (word.starts_with("in=")) directory = parse_number<int>(word.substr(3)).value_or(0);
+  const int directory = finding.directory();
   std::set<int> files;
   for (const FuzzOperation& one : program.operations)
     if (one.directory == directory &&
@@ -124,9 +120,8 @@ bool is_in_file_of_trigger(const FuzzFinding& finding, const FuzzProgram& progra
           (files.contains(one.file) || files.contains(one.source)))
         files.insert({one.file, one.source});
   }
-  return call.size() > 2 && std::ranges::any_of(files, [&](int file) {
-           return call[2] == kFuzzFileNames.at(static_cast<size_t>(file));
-         });
+  const std::optional<int> file = finding.file();
+  return file && files.contains(*file);
 }
 
 /// A plain write, read or sync only prepares or reveals a bug, and many other operations can do that too.

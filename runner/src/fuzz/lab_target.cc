@@ -254,7 +254,7 @@ std::vector<FuzzFinding> LabFuzzTarget::run(std::span<const FuzzCall> calls,
         has_crashed_ = true;
         cut_power(first.argument, findings);
         results.emplace_back();
-      } else if (first.kind == Op::kill || (first.kind >= Op::slow_disks && first.kind <= Op::lose_changes)) {
+      } else if (first.has(op_trait::kFailoverStep)) {
         take_failover_step(first);
         results.emplace_back();
       } else if (first.kind == Op::fail_reads) {

@@ -39,11 +39,12 @@ inline constexpr unsigned kRange = 1U << 3U;  ///< `offset` and `length` are a r
 inline constexpr unsigned kWrites = 1U << 4U;
 inline constexpr unsigned kReads = 1U << 5U;
 inline constexpr unsigned kDirect = 1U << 6U;
-inline constexpr unsigned kKeepsData = 1U << 7U;    ///< neither changes nor reports data or size
-inline constexpr unsigned kShares = 1U << 8U;       ///< needs reference counts
-inline constexpr unsigned kWholeLab = 1U << 9U;     ///< belongs to no node
-inline constexpr unsigned kPrivileged = 1U << 10U;  ///< needs root
-inline constexpr unsigned kInternal = 1U << 11U;    ///< not part of programs
+inline constexpr unsigned kKeepsData = 1U << 7U;      ///< neither changes nor reports data or size
+inline constexpr unsigned kShares = 1U << 8U;         ///< needs reference counts
+inline constexpr unsigned kWholeLab = 1U << 9U;       ///< belongs to no node
+inline constexpr unsigned kPrivileged = 1U << 10U;    ///< needs root
+inline constexpr unsigned kInternal = 1U << 11U;      ///< not part of programs
+inline constexpr unsigned kFailoverStep = 1U << 12U;  ///< the target carries it out, not a node
 }  // namespace op_trait
 
 struct FuzzOperationInfo {

@@ -14,6 +14,11 @@ namespace o2lab {
 
 namespace {
 
+/// The detail of a finding may begin with its call, such as "node1 read a offset=0 length=1:".
+std::vector<std::string> words_of_call(const FuzzFinding& finding) {
+  return split_words(finding.detail.substr(0, finding.detail.find(':')));
+}
+
 int64_t parse_power_of_two(const std::string& name, const std::string& text, uint64_t min, uint64_t max) {
   const uint64_t value = parse_number<uint64_t>(text).value_or(0);
   if (!std::has_single_bit(value) || value < min || value > max)
@@ -70,6 +75,19 @@ bool FuzzProgram::contains(Op kind) const {
 
 bool FuzzProgram::is_failover() const {
   return std::ranges::any_of(operations, &FuzzOperation::needs_failover_program);
+}
+
+int FuzzFinding::directory() const {
+  for (const std::string& word : words_of_call(*this))
+    if (word.starts_with("in=")) return parse_number<int>(word.substr(3)).value_or(0);
+  return 0;
+}
+
+std::optional<int> FuzzFinding::file() const {
+  const std::vector<std::string> call = words_of_call(*this);
+  for (int number = 0; number < kFuzzFiles && call.size() > 2; ++number)
+    if (call[2] == kFuzzFileNames.at(static_cast<size_t>(number))) return number;
+  return std::nullopt;
 }
 
 std::string program_error(const FuzzProgram& program) {

@@ -3,6 +3,7 @@
 // program's operations is a valid program, which is what makes programs easy to shrink.
 #pragma once
 
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -55,6 +56,10 @@ struct FuzzFinding {
   std::string origin = {};
 
   std::string text() const { return symptom + ": " + detail; }
+  /// Returns the directory of the call with which the detail begins, or 0.
+  int directory() const;
+  /// Returns the file of that call, if it names one.
+  std::optional<int> file() const;
   bool is_wrong_time() const { return is_wrong_time_symptom(symptom); }
   /// On OCFS2, these symptoms mean that fsck has not checked the whole volume. Only the detail has the cause.
   bool is_abort_of_fsck() const { return symptom == "fsck-fails" || symptom == "fsck-CHECK_ABORTED"; }

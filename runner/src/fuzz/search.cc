@@ -374,7 +374,7 @@ class FuzzSearch {
       return !has_avoided_trigger(candidate) &&
              failing_attempt(candidate, isolation, first == 0 && !needs_tick ? 1 : kMaxAttempts) >= 0;
     };
-    const FuzzProgram smallest = shrink_fuzz_program(program, fails, suspect.finding.detail);
+    const FuzzProgram smallest = shrink_fuzz_program(program, fails, suspect.finding);
     is_reducing_ = false;
     const int last = failing_attempt(smallest, Isolation::new_volume, (needs_tick ? 4 : 1) * kMaxAttempts);
     if (last < 0) return std::nullopt;

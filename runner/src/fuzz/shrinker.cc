@@ -3,8 +3,6 @@
 
 #include <algorithm>
 
-#include "base/pattern.h"
-
 namespace o2lab {
 
 namespace {
@@ -17,9 +15,9 @@ class ProgramShrinker {
       : best_(std::move(program)), fails_(fails) {}
 
   /// Each candidate costs a run on nodes, so the steps that remove most come first.
-  FuzzProgram shrink(const std::string& detail) {
+  FuzzProgram shrink(const FuzzFinding& finding) {
     remove_parts();
-    if (!keep_only_object_of(detail)) remove_directories();
+    if (!keep_only_object_of(finding)) remove_directories();
     remove_where([](const FuzzOperation& one) { return one.kind == Op::kill; });
     use_one_node();
     remove_where([](const FuzzOperation& one) {
@@ -66,20 +64,17 @@ class ProgramShrinker {
   }
 
   /// The objects of a failover program are independent, so a wrong result rarely needs more than its own.
-  bool keep_only_object_of(const std::string& detail) {
-    static const Pattern call(R"(^node\d \S+ (\S+)?[^:\n]*\bin=(\d+))");
-    const auto match = call.find_first(detail.substr(0, 200));
-    if (!match) return false;
-    const int directory = std::stoi(match->groups[2]);
+  bool keep_only_object_of(const FuzzFinding& finding) {
+    const int directory = finding.directory();
+    if (directory == 0) return false;
     const auto is_elsewhere = [&](const FuzzOperation& one) {
       return one.directory != directory && !one.is_for_whole_volume();
     };
-    const std::string& file = match->groups[1];
+    const std::optional<int> file = finding.file();
     const auto is_for_other_file = [&](const FuzzOperation& one) {
-      return is_elsewhere(one) || (one.has(kNamesFile) && file != kFuzzFileNames.at(one.file));
+      return is_elsewhere(one) || (one.has(kNamesFile) && file != one.file);
     };
-    return (std::ranges::count(kFuzzFileNames, file) > 0 && remove_where(is_for_other_file)) ||
-           remove_where(is_elsewhere);
+    return (file && remove_where(is_for_other_file)) || remove_where(is_elsewhere);
   }
 
   void remove_directories() {
@@ -261,8 +256,8 @@ class ProgramShrinker {
 }  // namespace
 
 FuzzProgram shrink_fuzz_program(FuzzProgram program, const std::function<bool(const FuzzProgram&)>& fails,
-                                const std::string& detail) {
-  return ProgramShrinker(std::move(program), fails).shrink(detail);
+                                const FuzzFinding& finding) {
+  return ProgramShrinker(std::move(program), fails).shrink(finding);
 }
 
 }  // namespace o2lab

@@ -14,8 +14,8 @@ namespace o2lab {
 /// The sequence of candidates depends only on the answers. A caller that remembers the answers can therefore
 /// abandon the function when a candidate has crashed the nodes, and call it again on new nodes.
 ///
-/// If `detail`, that of the finding, begins with a call, then its directory and its file are tried first.
+/// If the finding is that of a call, then its directory and its file are tried first.
 FuzzProgram shrink_fuzz_program(FuzzProgram program, const std::function<bool(const FuzzProgram&)>& fails,
-                                const std::string& detail = "");
+                                const FuzzFinding& finding = {});
 
 }  // namespace o2lab
