@@ -79,8 +79,10 @@ class ProgramVolume {
     const FuzzProgram program{volume_, std::exchange(operations_, {})};
     const std::vector<FuzzCall> calls = expand_program(program.operations, volume_, ++programs_);
     std::vector<FuzzCallResult> results;
-    report(target_.run(calls, results));
-    std::vector<FuzzFinding> findings = judge_trace(calls, results, volume_, false);
+    std::vector<FuzzFinding> findings = target_.run(calls, results);
+    // A retry for a known crash must not discard an earlier wrong result.
+    for (const FuzzFinding& finding : judge_trace(calls, results, volume_, false))
+      if (std::ranges::count(findings, finding) == 0) findings.push_back(finding);
     std::erase_if(findings,
                   [&](const FuzzFinding& one) { return excuse_known_wrong_time(lab_, program, one); });
     report(findings);
@@ -156,8 +158,12 @@ class ProgramVolume {
 
   /// Ends the case at the first findings, because later steps would only show their consequences.
   void report(const std::vector<FuzzFinding>& findings) {
+    if (findings.empty()) return;
+    if (std::ranges::all_of(findings,
+                            [&](const FuzzFinding& one) { return repeats_failure_of_lab(lab_, one); }))
+      throw lab_.record().interrupt_error().value();
     for (const FuzzFinding& finding : findings) lab_.fail_with_data_corruption(finding.text());
-    if (!findings.empty()) fail(ErrorKind::check, "the remaining steps were not run");
+    fail(ErrorKind::check, "the remaining steps were not run");
   }
 
   /// `bounds` has the start and the end of each range of data.

@@ -75,6 +75,12 @@ FuzzReplay replay_fuzz_program(Lab& lab, const FuzzProgram& program) {
   return out;
 }
 
+bool repeats_failure_of_lab(Lab& lab, const FuzzFinding& finding) {
+  return lab.record().interrupt_error().has_value() &&
+         (finding.symptom.starts_with("kernel-") || finding.symptom == "node-failure" ||
+          finding.symptom.starts_with("mount-fails-"));
+}
+
 bool excuse_known_wrong_time(Lab& lab, const FuzzProgram& program, const FuzzFinding& finding) {
   if (!finding.is_wrong_time()) return false;
   for (const KnownFuzzBug& known : known_fuzz_bugs_of(possible_bugs_of(lab))) {

@@ -22,6 +22,10 @@ FuzzReplay replay_fuzz_program(Lab& lab, const FuzzProgram& program);
 /// The operations that trigger a known bug of the kernel are omitted.
 void run_fuzz_program_on_mounted_volume(Lab& lab, FuzzProgram program);
 
+/// Returns whether the finding only restates a kernel report or a death that has already failed the case. A
+/// case omits such a finding, which would keep a known race of the kernel from leading to a retry.
+bool repeats_failure_of_lab(Lab& lab, const FuzzFinding& finding);
+
 /// Returns whether the finding is a wrong mtime or ctime that a known bug of the kernel explains, and records
 /// that bug. A wrong time does not affect the rest of a program.
 bool excuse_known_wrong_time(Lab& lab, const FuzzProgram& program, const FuzzFinding& finding);
