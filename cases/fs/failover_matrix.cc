@@ -8,6 +8,7 @@
 #include "fuzz/lab_target.h"
 #include "fuzz/replay.h"
 #include "judge/bug_effects.h"
+#include "replay_work.h"
 
 namespace o2lab {
 namespace failover_matrix_cases {
@@ -41,15 +42,10 @@ FailoverProgram draw_program(Lab& lab, const FuzzVolume& volume, const FailoverP
 void report_findings(Lab& lab, const std::vector<FuzzFinding>& findings) {
   const auto hang =
       std::ranges::find_if(findings, [](const FuzzFinding& one) { return one.symptom.ends_with("-hangs"); });
-  const bool has_lab_failed = lab.record().interrupt_error().has_value();
   size_t count = 0;
-  for (const FuzzFinding& one : findings) {
-    const bool repeats_lab =
-        has_lab_failed && (one.symptom.starts_with("kernel-") || one.symptom == "node-failure" ||
-                           one.symptom.starts_with("mount-fails-"));
-    if (!repeats_lab && !one.symptom.ends_with("-hangs") && ++count <= kMaxFindings)
+  for (const FuzzFinding& one : findings)
+    if (!repeats_failure_of_lab(lab, one) && !one.symptom.ends_with("-hangs") && ++count <= kMaxFindings)
       lab.fail_with_data_corruption(one.text());
-  }
   if (hang != findings.end())
     fail(ErrorKind::timeout, "{} did not end within its limit: {}",
          hang->symptom.substr(0, hang->symptom.rfind('-')), hang->detail);
@@ -63,6 +59,12 @@ void run_failover(Lab& lab, const FuzzVolume& volume, const FailoverPlan& plan, 
   write_file(dir / "program.txt", text_of(drawn.program));
   lab.step(fmt::format("{} objects in {} combinations", drawn.objects, drawn.combinations));
   LabFuzzTarget target(lab);
+  int64_t replayed_blocks = 0;
+  if (volume.is_ocfs2())
+    target.observe_deaths([&](int node) {
+      replayed_blocks += count_blocks_in_ocfs2_journal(lab.cluster().disk(kFuzzDisk).path(),
+                                                       lab.topology().numbers.number_of(node));
+    });
   FuzzRunner runner(target);
   std::vector<FuzzFinding> findings = runner.run(drawn.program);
   write_file(dir / "calls.log", runner.last_trace());
@@ -75,8 +77,14 @@ void run_failover(Lab& lab, const FuzzVolume& volume, const FailoverPlan& plan, 
   lab.record().add_metric("failover_objects", drawn.objects);
   lab.record().add_metric("failover_combinations", drawn.combinations);
   lab.record().add_metric("failover_waiting_calls", static_cast<double>(waiters));
+  if (!volume.is_ocfs2()) replayed_blocks = count_replayed_gfs2_blocks(lab);
+  lab.record().add_metric("failover_replayed_blocks", static_cast<double>(replayed_blocks));
   report_findings(lab, findings);
-  if (findings.empty() && std::ssize(plan.victims) < volume.nodes) {
+  if (!findings.empty()) return;
+  if (!volume.has("usrquota")) {
+    EXPECT_GE(replayed_blocks, plan.directories) << "the victims had written their changes in place";
+  }
+  if (std::ssize(plan.victims) < volume.nodes) {
     EXPECT_GT(waiters, 0) << "no call has waited for the recovery";
   }
 }
@@ -95,7 +103,7 @@ FailoverPlan long_plan(Lab& lab, int deaths) {
 // Node 1 mounts first, and so is the master of the volume's own locks. It stays down, because its mount would
 // complete a recovery that the survivors have left unfinished.
 LAB_CASE(
-    FailoverMatrix, EverySurvivorSeesOneDeath, ForFuzzing(3),
+    FailoverMatrix, EverySurvivorSeesOneDeath, AnyShape("reversed"), ForFuzzing(3),
     Guards(
         "after a death, both survivors see the same files, names and locks, whoever was their master or holder, and whether they had waited or cached")) {
   run_failover(lab, plain_volume(lab),
@@ -103,7 +111,7 @@ LAB_CASE(
 }
 
 LAB_CASE(
-    FailoverMatrix, FirstMountSeesThreeJournals, ForFuzzing(3),
+    FailoverMatrix, FirstMountSeesThreeJournals, AnyShape("reversed"), ForFuzzing(3),
     Guards(
         "after a power cut of three nodes, the first node that mounts sees every kind of change that any of them had committed")) {
   run_failover(lab, volume_with_quotas(lab),
@@ -111,22 +119,42 @@ LAB_CASE(
 }
 
 LAB_CASE(
-    FailoverMatrix, LastSurvivorRecoversTwoDeaths, ForFuzzing(3), OnStack("o2cb"),
+    FailoverMatrix, LastSurvivorRecoversTwoDeaths, AnyShape("reversed"), ForFuzzing(3), OnStack("o2cb"),
     Guards("the only survivor of three nodes recovers the files, locks, orphans and quotas of both others")) {
   run_failover(lab, volume_with_quotas(lab), {.victims = {2, 3}, .files = 16, .directories = 4, .locks = 8},
                kFixedSeed);
 }
 
 LAB_CASE(
-    FailoverMatrix, HundredsOfObjectsSurviveOneDeathInUserMode, ForFuzzing(3), UserMode(), Part("10"),
-    Nightly(),
+    FailoverMatrix, HundredsOfObjectsSurviveOneDeath, AnyShape(), ForFuzzing(3), Nightly(),
+    Guards(
+        "hundreds of files, locks and directories in different states are right on every node after a death and the return of the dead node")) {
+  run_failover(lab, plain_volume(lab), long_plan(lab, 1), lab.seed());
+}
+
+LAB_CASE(
+    FailoverMatrix, HundredsOfObjectsSurviveOneDeathInUserMode, AnyShape(), ForFuzzing(3), UserMode(),
+    Part("10"), Nightly(),
     Guards(
         "in user mode, hundreds of files, locks and directories in different states are right on every node after a death")) {
   run_failover(lab, plain_volume(lab), long_plan(lab, 1), lab.seed());
 }
 
 LAB_CASE(
-    FailoverMatrix, ObjectsSurviveAVictimThatReturnsAtOnce, ForFuzzing(3), Nightly(),
+    FailoverMatrix, ObjectsSurviveTwoDeathsAtOnce, AnyShape(), ForFuzzing(5), Nightly(),
+    Guards(
+        "files, locks and directories in different states are right on three survivors after two nodes have died at once")) {
+  if (lab.spec().file_system == "gfs2" && avoid_known_bug(lab, "gfs2-journal-not-replayed"))
+    throw CaseSkipped(
+        "the kernel may have the bug gfs2-journal-not-replayed; --known-bugs strict runs the case anyway");
+  FailoverPlan plan = long_plan(lab, 2);
+  plan.victims_return = false;
+  plan.files = 48, plan.locks = 24, plan.directories = 8;
+  run_failover(lab, plain_volume(lab), plan, lab.seed());
+}
+
+LAB_CASE(
+    FailoverMatrix, ObjectsSurviveAVictimThatReturnsAtOnce, AnyShape(), ForFuzzing(3), Nightly(),
     Guards(
         "files, locks and directories in different states are right on every node if a dead node mounts again before it is recovered")) {
   FailoverPlan plan = long_plan(lab, 1);

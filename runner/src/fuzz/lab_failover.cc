@@ -11,6 +11,8 @@ namespace {
 constexpr Duration kSlowWriteDelay = 500ms;
 /// The time in which the lock requests of new calls reach their masters. No result depends on it.
 constexpr Duration kRequestTime = 500ms;
+/// A GFS2 node that finds a journal busy looks at it again after a second. The replay must outlast that.
+constexpr Duration kSlowReplayTime = 3s;
 /// A node whose heartbeat reads stall declares a death that much later. With a lower threshold, it would miss
 /// too many of its own heartbeats.
 constexpr unsigned kMinThresholdForStall = 12;
@@ -94,7 +96,7 @@ void LabFailover::await_replay() {
 }
 
 void LabFailover::end_slow_replay() {
-  lab_.let_pass("the replay is slow", kRequestTime);
+  lab_.let_pass("the replay is slow", kSlowReplayTime);
   heal_disks();
 }
 

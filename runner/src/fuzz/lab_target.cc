@@ -314,6 +314,7 @@ void LabFuzzTarget::take_failover_step(const FuzzOperation& step) {
     has_crashed_ = true;
     for (const int node : victims) read_faults_.erase(node);
     failover_.kill(victims);
+    if (on_death_) on_death_(step.node);
     for (const int node : victims) {
       executors_.drop(node);
       mounted_nodes_.erase(node);

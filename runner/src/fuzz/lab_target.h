@@ -40,6 +40,8 @@ class LabFuzzTarget : public FuzzTarget {
   void excuse_fsck_lines(std::function<bool(const std::string&)> is_excused) {
     is_excused_fsck_line_ = std::move(is_excused);
   }
+  /// Calls `observe` for each node that a program kills, right after its death.
+  void observe_deaths(std::function<void(int node)> observe) { on_death_ = std::move(observe); }
 
  private:
   /// Runs `work`, and returns its findings and the failures of the nodes in that time.
@@ -65,6 +67,7 @@ class LabFuzzTarget : public FuzzTarget {
 
   Lab& lab_;
   std::function<bool(const std::string&)> is_excused_fsck_line_;
+  std::function<void(int)> on_death_;
   FuzzExecutors executors_;
   LabFailover failover_;
   FuzzVolume volume_;
