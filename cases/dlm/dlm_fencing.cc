@@ -59,7 +59,7 @@ LAB_CASE(
 }
 
 LAB_CASE(
-    Dlm, KilledInTheMiddleOfAReplay, OnStack("dlm"), Nodes(5), Nightly(),
+    Dlm, KilledInTheMiddleOfAReplay, AnyShape(), OnStack("dlm"), Nodes(5), Nightly(),
     Guards(
         "when a node dies while it replays a journal, the others replay both journals, and no acknowledged write is lost")) {
   const auto writers = write_on_each(lab, 10);

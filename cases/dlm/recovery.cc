@@ -4,6 +4,8 @@
 #include <gtest/gtest.h>
 
 #include "disk_case.h"
+#include "judge/audit.h"
+#include "judge/finding_id.h"
 #include "recovery_case.h"
 
 namespace o2lab {
@@ -55,26 +57,44 @@ LAB_CASE(Recovery, FileDeletedAndOpenOnTheDeadNode, AnyShape("sparse"), OnFileSy
 }
 
 LAB_CASE(
-    Recovery, FileDeletedOnTheDeadNodeAndOpenOnAnother, OnFileSystem("ocfs2"), Nightly(),
+    Recovery, FileDeletedOnTheDeadNodeAndOpenOnAnother, AnyShape(), OnFileSystem("ocfs2"), Nightly(),
     Guards(
         "the space of a file deleted by a dead node is freed once the survivor that has it open closes it")) {
   kill_node_while_deleted_file_is_open(lab, {1}, 3);
 }
 
-LAB_CASE(Recovery, FileOpenOnTheDeadNodeAndDeletedOnAnother, OnFileSystem("ocfs2"), Nightly(),
+LAB_CASE(Recovery, FileOpenOnTheDeadNodeAndDeletedOnAnother, AnyShape(), OnFileSystem("ocfs2"), Nightly(),
          Guards("the space of a file that a survivor deleted, and only the dead node had open, is freed")) {
   kill_node_while_deleted_file_is_open(lab, {3}, 1);
 }
 
 LAB_CASE(
-    Recovery, DeletedFileOpenOnTheDeadNodeAndOnAnother, OnFileSystem("ocfs2"),
+    Recovery, DeletedFileOpenOnTheDeadNodeAndOnAnother, AnyShape(), OnFileSystem("ocfs2"),
     Guards(
         "the space of a deleted file, open on a dead node and on a survivor, is freed once the survivor closes it")) {
   kill_node_while_deleted_file_is_open(lab, {1, 3}, 3);
 }
 
+// The orphan is in the slot of the node that has deleted the file, which has nothing to replay.
 LAB_CASE(
-    Recovery, DeletedFilesOfADeadNodeWhoseRecoveryDies, OnStack("o2cb"), Nightly(),
+    Recovery, FileOpenOnTheDeadNodeAndDeletedOnOneThatHasLeft, AnyShape(), OnFileSystem("ocfs2"), Nightly(),
+    Guards(
+        "the space of a file that only the dead node had open is freed, also if the node that deleted it has unmounted")) {
+  const DeletedOpenFile file(lab, "/mnt/deleted", {3}, 2);
+  lab.stack().umount(lab.node(2));
+  const size_t before = lab.events().position();
+  lab.kill(lab.node(3));
+  wait_replayed(lab, 3, before, recovery_latest(lab) + 30s);
+  // A mount of node 2 or 3 would delete the orphan too, so this check comes before the audits.
+  lab.wait_until("node 1 to delete the orphan", 30s, [&] {
+    lab.node(1).sh("sync");
+    const std::string orphans = list_orphan_inodes(lab.cluster().disk(0).path());
+    return PredicateResult{orphans.empty(), kOrphansHeading + orphans};
+  });
+}
+
+LAB_CASE(
+    Recovery, DeletedFilesOfADeadNodeWhoseRecoveryDies, AnyShape(), OnStack("o2cb"), Nightly(),
     Guards("the space of deleted files is freed when the node that recovers their dead owner dies as well")) {
   std::vector<DeletedOpenFile> files;
   for (const int node : {1, 2, 3})
@@ -128,7 +148,28 @@ LAB_CASE(
 }
 
 LAB_CASE(
-    Recovery, KilledInTheMiddleOfAReplay, OnStack("o2cb"), Nightly(),
+    Recovery, RequestsBetweenSurvivorsOutliveADeath, AnyShape(), OnStack("dlm"), Nightly(),
+    Guards(
+        "lock requests that are on their way from one survivor to another when a third node dies are granted")) {
+  // Each flock is a new resource, and node 1 has the directory entries of a third of them.
+  Node& node = lab.node(2);
+  node.sh("cd /mnt && seq 24 | xargs touch && sync");
+  Undo dropped = lab.degrade({2}, {1}, {.drop = true, .match = LinkPolicy::Match::tcp_port});
+  const auto lockers = node.start("cd /mnt; for i in $(seq 24); do flock $i true & done; echo started; wait");
+  lab.wait_until("the requests to start", 60s, [&] {
+    return PredicateResult{!lockers->lines().empty(), "they have not"};
+  });
+  const size_t before = lab.events().position();
+  lab.kill(lab.node(3));
+  lab.wait_event("node 1 to begin the recovery", before, recovery_latest(lab) + 30s,
+                 line_of(1, "remove member"));
+  ASSERT_TRUE(lockers->running()) << "no request has waited for node 1";
+  dropped.now();
+  lockers->wait(Deadline::in(recovery_latest(lab) + 60s)).check();
+}
+
+LAB_CASE(
+    Recovery, KilledInTheMiddleOfAReplay, AnyShape(), OnStack("o2cb"), Nightly(),
     Guards(
         "when a node dies while it replays a journal, the last node replays both journals, and no acknowledged write is lost")) {
   HeldReplay replay(lab);

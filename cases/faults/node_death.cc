@@ -48,7 +48,7 @@ LAB_CASE(NodeDeath, NmiIsAPanic, Nightly(),
 }
 
 LAB_CASE(
-    NodeDeath, RebootWhileMounted, Nightly(),
+    NodeDeath, RebootWhileMounted, AnyShape(), Nightly(),
     Guards("a node that reboots with the volume mounted is recovered without losing an acknowledged write")) {
   kill_node_and_expect_recovery(lab, Cause::guest_reboot, [&] { lab.reboot(lab.node(3)); });
 }
@@ -107,7 +107,7 @@ LAB_CASE(
   lab.check_appended(lab.node(3), *writer);
 }
 
-LAB_CASE(NodeDeath, LockMasterDiesWhileOthersWait, Nightly(), Nodes(4),
+LAB_CASE(NodeDeath, LockMasterDiesWhileOthersWait, AnyShape(), Nightly(), Nodes(4),
          Guards("a lock whose master dies is granted to the waiting nodes, one at a time")) {
   // The first node that requests a lock becomes its master (dlm_get_lock_resource() in
   // fs/ocfs2/dlm/dlmmaster.c).

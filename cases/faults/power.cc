@@ -10,7 +10,7 @@ namespace o2lab {
 namespace power_cases {
 
 LAB_CASE(
-    Power, AcknowledgedWritesOutliveItsLoss,
+    Power, AcknowledgedWritesOutliveItsLoss, AnyShape(),
     Guards(
         "after a power failure of all nodes and the disk, the first node that mounts replays all journals, and every synced write is present")) {
   remount_with_write_barriers(lab);

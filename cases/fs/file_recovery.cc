@@ -33,7 +33,7 @@ LAB_CASE(
 }
 
 LAB_CASE(
-    FileRecovery, AllNodesOffAndOneBack, OnStack("o2cb"),
+    FileRecovery, AllNodesOffAndOneBack, AnyShape(), OnStack("o2cb"),
     Guards(
         "after a power cut of all nodes, the first node that mounts again sees everything that any node had synced")) {
   const auto writers = write_on_each(lab, 10);

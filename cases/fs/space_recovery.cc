@@ -91,7 +91,7 @@ LAB_CASE(
 }
 
 LAB_CASE(
-    SpaceRecovery, DeletedBeforeEachOfTwoDeaths, OnStack("o2cb"), Nightly(), Nodes(2),
+    SpaceRecovery, DeletedBeforeEachOfTwoDeaths, AnyShape(), OnStack("o2cb"), Nightly(), Nodes(2),
     Guards(
         "space that a dead node was about to free is freed, also when its survivor recovers it for the second time")) {
   NodeDeathAfterFileDeletion scenario(lab);
@@ -202,7 +202,7 @@ touch new5 other5; chown 1005:2005 new5 other5; sync; echo done; read end)");
   reached.expect_all();
 }
 
-LAB_CASE(SpaceRecovery, QuotasAfterTwoDeaths, Nightly(), Nodes(2), Until(Ready::heartbeat),
+LAB_CASE(SpaceRecovery, QuotasAfterTwoDeaths, AnyShape(), Nightly(), Nodes(2), Until(Ready::heartbeat),
          FormattedBy("--fs-features=usrquota,grpquota"),
          Guards("quotas count the writes of a dead node exactly once, even if the node dies a second time")) {
   for (Node* node : lab.nodes()) mount_with_quotas(*node);

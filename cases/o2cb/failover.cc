@@ -76,7 +76,7 @@ LAB_CASE(Failover, CutOffDuringItsOwnMount, OnFileSystem("ocfs2"), Nightly(), Un
   third.expect_writer_continues();
 }
 
-LAB_CASE(Failover, KilledDuringItsOwnMount, OnFileSystem("ocfs2"), Until(Ready::heartbeat),
+LAB_CASE(Failover, KilledDuringItsOwnMount, AnyShape(), OnFileSystem("ocfs2"), Until(Ready::heartbeat),
          Guards("when a node dies during its mount, the others keep working on the volume")) {
   ThirdNodeBlockedInMount third(lab);
   lab.step("kill node 3 while it mounts");
@@ -87,7 +87,7 @@ LAB_CASE(Failover, KilledDuringItsOwnMount, OnFileSystem("ocfs2"), Until(Ready::
 }
 
 LAB_CASE(
-    Failover, KilledInTheMiddleOfItsJoin, OnStack("o2cb"), Nodes(2),
+    Failover, KilledInTheMiddleOfItsJoin, AnyShape("reversed"), OnStack("o2cb"), Nodes(2),
     Guards(
         "a lock domain admits nodes again after one has died between its request to join and its confirmation")) {
   Node& victim = lab.node(2);
@@ -102,7 +102,7 @@ LAB_CASE(
 }
 
 LAB_CASE(
-    Failover, KilledTwiceInARow, Nightly(),
+    Failover, KilledTwiceInARow, AnyShape(), Nightly(),
     Guards("a node that dies again right after rejoining is recovered again, under the same node number")) {
   for (const int round : {1, 2}) {
     const auto writer = lab.append(lab.node(3), fmt::format("/mnt/log3-{}", round));
@@ -137,7 +137,7 @@ LAB_CASE(
 }
 
 LAB_CASE(
-    Failover, TwoOfFiveKilledAtOnce, Nodes(5),
+    Failover, TwoOfFiveKilledAtOnce, AnyShape(), Nodes(5),
     Guards(
         "when two of five nodes die at once, the others recover both without losing an acknowledged write")) {
   two_of_five_die(lab, recovery_latest(lab) + 20s, recovery_latest(lab) + 8s, [] {});
