@@ -37,7 +37,13 @@ std::vector<std::string> with_current_spellings(std::string_view command,
     const auto* const row = std::ranges::find_if(kOldSpellings, [&](const OldSpelling& one) {
       return one.command == command && one.old_name == name;
     });
-    if (row != kOldSpellings.end()) arguments[i].replace(0, name.size(), row->name);
+    if (row == kOldSpellings.end()) continue;
+    // For --against, this word is the name of a directory, whereas --baseline gives it a meaning.
+    if (command == "run" && arguments[i] == "--against=unpatched") arguments[i] = "--against=./unpatched";
+    if (command == "run" && arguments[i] == "--against" && i + 1 < arguments.size() &&
+        arguments[i + 1] == "unpatched")
+      arguments[i + 1] = "./unpatched";
+    arguments[i].replace(0, name.size(), row->name);
   }
   return arguments;
 }

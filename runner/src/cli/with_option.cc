@@ -44,7 +44,7 @@ KernelAdditions add_with_option(Args& args, std::set<std::string> overriding_opt
 }
 
 void add_with_option_to_kernel(Args& args, const std::string& default_kernel,
-                               std::set<std::string> overriding_options) {
+                               std::set<std::string> overriding_options, bool baseline_is_flag) {
   const KernelAdditions additions = add_with_option(args, std::move(overriding_options));
   if (additions.empty()) return;
   std::vector<std::string>&words = args.arguments(), &stored = args.command_line().args;
@@ -53,6 +53,7 @@ void add_with_option_to_kernel(Args& args, const std::string& default_kernel,
   words.insert(words.begin() + 1, {"--kernel", kernel});
   replace_option(stored, "--kernel", kernel);
   replace_option(stored, "--with", "");
+  if (baseline_is_flag) return;
   // Otherwise a comparison of two sources would measure the additions.
   if (const std::string other = option_value(words, "--baseline").value_or("none");
       other != "none" && baseline_kind_in(words) == BaselineKind::kernel)

@@ -20,7 +20,7 @@ KernelAdditions add_with_option(Args& args, std::set<std::string> overriding_opt
 /// Declares --with, and turns it into a part of --kernel and --baseline, such as ~/linux+lockdep. The stored
 /// command line then names the kernel, like that of apply_kernel_variable(), which must be called before.
 void add_with_option_to_kernel(Args& args, const std::string& default_kernel,
-                               std::set<std::string> overriding_options = {});
+                               std::set<std::string> overriding_options = {}, bool baseline_is_flag = false);
 
 /// Returns what a user would write for this kernel with the additions. Throws ErrorKind::input.
 std::string kernel_argument_with(const std::string& text, const KernelAdditions& additions);

@@ -73,6 +73,8 @@ check_old_spelling morning --against --earlier-runs 0
 check_old_spelling compare --case --cases
 parses() { O2LAB_PARSE_ONLY=1 lab "$@"; }
 check 'an old spelling with =' parses fuzz --time=1h30m
+check 'the flag --baseline of repro takes no kernel for --with' parses repro --both append-lost --with lockdep
+check '--against unpatched names a directory' grep -qF ./unpatched <(lab run --against unpatched 2>&1)
 check 'the value of --run-argument is not respelt' parses nightly --run-argument --keep --keep 1
 check 'the selection nightly works' cmp <(lab list --selection nightly) <(lab list --selection all)
 check 'no help or message offers it' test -z "$({ lab help list && lab list --selection wrong; } 2>&1 | grep -E 'all, ?nightly')"

@@ -239,7 +239,8 @@ int repro_command(Args& args) {
           "A kernel that bug.toml names; default: the first. You can also give a version of Debian's kernel or your own kernel, as for `o2lab run`. With --all, run only the bugs that name this kernel")
       .checked_by(kernel_option_error);
   if (!has_bundle)
-    add_with_option_to_kernel(args, options.bug_kernel.empty() ? "debian" : options.bug_kernel, {"--json"});
+    add_with_option_to_kernel(args, options.bug_kernel.empty() ? "debian" : options.bug_kernel, {"--json"},
+                              /*baseline_is_flag=*/true);
   args.add(
           "--repeat", options.bug_runs,
           "Run exactly N times, to measure the failure rate. By default, each kernel runs until the symptom occurs, or often enough to see it with 99 % probability at the rate in bug.toml (at least 3 times). For a bundle, N is the maximum number of runs (default: 21)")
