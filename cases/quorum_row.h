@@ -72,7 +72,7 @@ inline Verdicts verdicts_after_split(const NodeSet& one, const NodeSet& other) {
 /// Returns the decision that a console line reports. Unlike the tracepoint, the console also shows the
 /// decisions of a kernel without the membership patch series, and those of a node that fences itself.
 inline std::string decision_from_console(const Event& event) {
-  const std::string title = event.fields.value("title", "");
+  std::string title = event.fields.value("title", "");
   int connected = 0, heartbeating = 0, lowest = 0, needed = 0;
   char reachable_initial = 0;
   if (std::sscanf(title.c_str(), "not fencing this node, heartbeating: %d, connected: %d, lowest: %d (%c",

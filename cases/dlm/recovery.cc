@@ -155,15 +155,19 @@ LAB_CASE(
   Node& node = lab.node(2);
   node.sh("cd /mnt && seq 24 | xargs touch && sync");
   Undo dropped = lab.degrade({2}, {1}, {.drop = true, .match = LinkPolicy::Match::tcp_port});
-  const auto lockers = node.start("cd /mnt; for i in $(seq 24); do flock $i true & done; echo started; wait");
-  lab.wait_until("the requests to start", 60s, [&] {
-    return PredicateResult{!lockers->lines().empty(), "they have not"};
+  const auto lockers = node.start("cd /mnt && seq 24 | xargs -P 24 -I{} flock {} true");
+  // While node 3 still answers, only node 1 can keep a request waiting.
+  std::string waiting;
+  TimePoint since = Clock::now();
+  lab.wait_until("requests to wait for node 1", 60s, [&] {
+    const std::string now = node.sh("grep -l '^flock$' /proc/[0-9]*/comm 2>/dev/null; :");
+    if (std::exchange(waiting, now) != now) since = Clock::now();
+    return PredicateResult{!now.empty() && Clock::now() - since >= 1s, "these wait: " + now};
   });
   const size_t before = lab.events().position();
   lab.kill(lab.node(3));
   lab.wait_event("node 1 to begin the recovery", before, recovery_latest(lab) + 30s,
                  line_of(1, "remove member"));
-  ASSERT_TRUE(lockers->running()) << "no request has waited for node 1";
   dropped.now();
   lockers->wait(Deadline::in(recovery_latest(lab) + 60s)).check();
 }

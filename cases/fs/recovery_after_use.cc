@@ -55,7 +55,7 @@ LAB_CASE(
   victim.sh(commit);
   const size_t before = lab.events().position();
   kill_and_wait_for_replay(lab, 3);
-  lab.wait_event("the count of the replayed blocks", before, 30s, line_of(0, "Replayed "));
+  lab.wait_event("the counts of the replay", before, 30s, line_of(0, " revoke tags"));
   EXPECT_GT(count_replayed_gfs2_blocks(lab), 0) << "the tail of the log had passed the changes";
   lab.step("read the inode from the disk");
   for (Node* node : lab.survivors()) lab.stack().umount(*node);
