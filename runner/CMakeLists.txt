@@ -67,7 +67,7 @@ set(O2LAB_PACKAGES "" CACHE STRING "Debian packages that a lab needs to run, for
 set_source_files_properties(src/worker/bundle_script.cc PROPERTIES COMPILE_DEFINITIONS "O2LAB_PACKAGES=\"${O2LAB_PACKAGES}\"")
 # Only where it is used: an absolute path on the command line keeps ccache from serving another checkout.
 set_source_files_properties(
-  src/caseapi/topology_file_test.cc src/console/kernel_report_test.cc src/caseapi/case_spec_test.cc src/report/console_summary_test.cc src/report/ktap_test.cc
+  src/caseapi/topology_file_test.cc src/console/kernel_report_test.cc src/caseapi/case_spec_test.cc src/report/formats/console_summary_test.cc src/report/formats/ktap_test.cc
   src/cli/released_files_test.cc src/model/recorded_steps_test.cc
   PROPERTIES COMPILE_DEFINITIONS O2LAB_TESTDATA="${CMAKE_SOURCE_DIR}/testdata")
 
@@ -206,6 +206,6 @@ if(O2LAB_PCH)
   endif()
 endif()
 
-# An installed program: PREFIX/bin/o2lab, a link to lib/o2lab/o2lab, and what it reads in share/o2lab (src/base/installed.h).
+# An installed program: PREFIX/bin/o2lab, a link to lib/o2lab/o2lab, and what it reads in share/o2lab (src/base/files/installed.h).
 include(install.cmake)
 include(releases.cmake)

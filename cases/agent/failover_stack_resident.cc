@@ -3,7 +3,7 @@
 // until the action ends, so the agent's resident process has to request one.
 #include <gtest/gtest.h>
 
-#include "base/strings.h"
+#include "base/text/strings.h"
 #include "caseapi/triggers.h"
 #include "pacemaker_case.h"
 

@@ -2,7 +2,7 @@
 // Looks for races inside the lock managers: the nodes run the workload races.c under the fault unlock-sleep.
 #include <random>
 
-#include "base/paths.h"
+#include "base/files/paths.h"
 #include "caseapi/lab.h"
 #include "caseapi/unlock_sleeps.h"
 #include "reproducer/reproducer_program.h"

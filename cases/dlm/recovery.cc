@@ -4,8 +4,8 @@
 #include <gtest/gtest.h>
 
 #include "disk_case.h"
-#include "judge/audit.h"
-#include "judge/finding_id.h"
+#include "judge/audits/audit_checks.h"
+#include "judge/failure/finding_id.h"
 #include "recovery_case.h"
 
 namespace o2lab {

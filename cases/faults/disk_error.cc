@@ -3,7 +3,7 @@
 // other nodes are not affected.
 #include <gtest/gtest.h>
 
-#include "base/strings.h"
+#include "base/text/strings.h"
 #include "disk_case.h"
 #include "failover_case.h"
 

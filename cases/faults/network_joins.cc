@@ -2,8 +2,8 @@
 // A case in which nodes connect, mount and unmount over links that split, delay and lose their messages.
 #include <gtest/gtest.h>
 
-#include "base/pattern.h"
-#include "base/strings.h"
+#include "base/text/pattern.h"
+#include "base/text/strings.h"
 #include "network_case.h"
 #include "same_data.h"
 

@@ -6,7 +6,7 @@
 #include <mutex>
 
 #include "base/fd.h"
-#include "base/paths.h"
+#include "base/files/paths.h"
 #include "fs/call_conditions.h"
 #include "fs/call_expectation.h"
 #include "fs/program_volume.h"

@@ -6,15 +6,15 @@
 #include <cerrno>
 #include <deque>
 
-#include "base/pattern.h"
-#include "base/process.h"
-#include "base/strings.h"
+#include "base/process/process.h"
+#include "base/text/pattern.h"
+#include "base/text/strings.h"
 #include "bugs/kernel_bugs.h"
 #include "disk/debugfs_command.h"
 #include "fuzz/lab_target.h"
 #include "fuzz/model.h"
 #include "fuzz/replay.h"
-#include "judge/audit.h"
+#include "judge/audits/audit_checks.h"
 #include "judge/bug_effects.h"
 #include "stack/file_systems.h"
 

@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/strings.h"
+#include "base/text/strings.h"
 #include "caseapi/lab.h"
 
 namespace o2lab {

@@ -3,9 +3,9 @@
 // defect in the replay.
 #pragma once
 
-#include "base/pattern.h"
-#include "base/process.h"
-#include "base/strings.h"
+#include "base/process/process.h"
+#include "base/text/pattern.h"
+#include "base/text/strings.h"
 #include "caseapi/lab.h"
 #include "disk/debugfs_command.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Cases in which several nodes operate on the same files, in turn and concurrently. After each step, every
 // node compares the files with their expected state, while its caches still hold what it read earlier.
-#include "base/strings.h"
+#include "base/text/strings.h"
 #include "fuzz/lockstep_generator.h"
 #include "fuzz/program_style.h"
 #include "fuzz/replay.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Cases in which lockdep checks the locking of the cluster stack. They need the debug kernel, or a
-// kernel of the user that has lockdep (cli/mainline_cases.h).
+// kernel of the user that has lockdep (cli/cases/mainline_cases.h).
 #include <gtest/gtest.h>
 
 #include "bugs/kernel_bugs.h"

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "base/case_skipped.h"
-#include "base/strings.h"
+#include "base/text/strings.h"
 #include "caseapi/lab.h"
 #include "stack/o2cb_script.h"
 

@@ -7,7 +7,7 @@
 
 #include <fstream>
 
-#include "base/strings.h"
+#include "base/text/strings.h"
 #include "caseapi/lab.h"
 
 namespace o2lab::simulated_peers {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "runner/mutants/case_run.h"
 
-#include "base/parse_json.h"
-#include "base/pattern.h"
+#include "base/text/parse_json.h"
+#include "base/text/pattern.h"
 #include "worker/mutant_switch.h"
 
 namespace o2lab::mutants {

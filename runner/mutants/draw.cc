@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "base/sha256.h"
+#include "base/files/sha256.h"
 #include "runner/mutants/numbers.h"
 
 namespace o2lab::mutants {

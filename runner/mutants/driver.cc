@@ -7,10 +7,10 @@
 
 #include <algorithm>
 
-#include "base/parse_json.h"
-#include "base/pattern.h"
-#include "base/process.h"
-#include "base/signals.h"
+#include "base/process/process.h"
+#include "base/process/signals.h"
+#include "base/text/parse_json.h"
+#include "base/text/pattern.h"
 #include "worker/mutant_switch.h"
 
 namespace o2lab::mutants {

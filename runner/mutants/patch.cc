@@ -2,8 +2,8 @@
 #include "runner/mutants/patch.h"
 
 #include "base/error.h"
-#include "base/process.h"
-#include "base/temporary_dir.h"
+#include "base/files/temporary_dir.h"
+#include "base/process/process.h"
 
 namespace o2lab::mutants {
 

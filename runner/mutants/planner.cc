@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "base/pattern.h"
+#include "base/text/pattern.h"
 
 namespace o2lab::mutants {
 

@@ -6,8 +6,8 @@
 #include <set>
 
 #include "base/error.h"
-#include "base/pattern.h"
-#include "base/strings.h"
+#include "base/text/pattern.h"
+#include "base/text/strings.h"
 #include "runner/mutants/numbers.h"
 
 namespace o2lab::mutants {

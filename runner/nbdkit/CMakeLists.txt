@@ -7,7 +7,7 @@ find_package(fmt REQUIRED)
 pkg_check_modules(NBDKIT REQUIRED IMPORTED_TARGET nbdkit)
 
 add_library(o2lab_filter MODULE filter.cc control.cc gate.cc nudger.cc request_log.cc ../src/disk/disk_rule.cc ../src/disk/disk_rules.cc ../src/disk/write_cache.cc
-                                ../src/base/clock.cc ../src/base/clock_stop.cc ../src/base/lab_clock.cc ../src/base/error.cc ../src/base/fd.cc
+                                ../src/base/clock.cc ../src/base/time/clock_stop.cc ../src/base/time/lab_clock.cc ../src/base/error.cc ../src/base/fd.cc
                                 ../src/base/input_limits.cc)
 # One translation unit reads the headers once. Its paths are relative, so that ccache can serve another checkout.
 if(O2LAB_TOGETHER)

@@ -4,11 +4,11 @@
 //
 //   o2lab-log=FILE         optional: append all requests to FILE, in the format of src/disk/disk_log.h
 //   o2lab-cache=DISK       optional: record writes and flushes in DISK's write cache (src/disk/write_cache.h)
-//   o2lab-clock=FILE       optional: use the lab clock (src/base/lab_clock.h) instead of the host's clock
-//   o2lab-clock-stop=FILE  optional: stop the clock whenever the runner stops it (src/base/clock_stop.h)
-//   o2lab-sector=BYTES     optional: the node's sector size; writes of one sector are logged with their data
-//   o2lab-monitor=SOCKET   optional: accept a QMP monitor from QEMU; see nudger.h
-//   o2lab-device=ID        with o2lab-monitor: a QEMU device that uses this server; may be repeated
+//   o2lab-clock=FILE       optional: use the lab clock (src/base/time/lab_clock.h) instead of the host's
+//   clock o2lab-clock-stop=FILE  optional: stop the clock whenever the runner stops it
+//   (src/base/time/clock_stop.h) o2lab-sector=BYTES     optional: the node's sector size; writes of one
+//   sector are logged with their data o2lab-monitor=SOCKET   optional: accept a QMP monitor from QEMU; see
+//   nudger.h o2lab-device=ID        with o2lab-monitor: a QEMU device that uses this server; may be repeated
 //   o2lab-control=SOCKET   accept one command per line, and reply with one line once it is in effect:
 //     set NUMBER RULE      add a rule, in the syntax of src/disk/disk_rule.h
 //     clear NUMBER|all     remove rules and release the requests that they hold
@@ -37,10 +37,10 @@
 #include <string>
 #include <vector>
 
-#include "base/clock_stop.h"
 #include "base/error.h"
-#include "base/lab_clock.h"
-#include "base/strings.h"
+#include "base/text/strings.h"
+#include "base/time/clock_stop.h"
+#include "base/time/lab_clock.h"
 #include "control.h"
 #include "disk/watched_write.h"
 #include "disk/write_cache.h"

@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
-#include "base/lab_clock.h"
-#include "base/timed_wait.h"
+#include "base/time/lab_clock.h"
+#include "base/time/timed_wait.h"
 
 namespace o2lab {
 

@@ -5,8 +5,8 @@
 #include <algorithm>
 
 #include "base/error.h"
-#include "base/installed.h"
-#include "base/paths.h"
+#include "base/files/installed.h"
+#include "base/files/paths.h"
 #include "cli/command.h"
 #include "cli/gtest_flags.h"
 #include "cli/latest_run.h"

@@ -16,10 +16,10 @@ using namespace std::chrono_literals;
 using HostClock = std::chrono::steady_clock;
 
 /// The lab clock, on which every time in a run is measured. It equals the host's CLOCK_MONOTONIC unless a
-/// LabClock changes its speed (base/lab_clock.h).
+/// LabClock changes its speed (base/time/lab_clock.h).
 ///
 /// The standard library's timed waits assume that every clock runs at the host's speed. Clock has no
-/// is_steady member so that those waits do not compile with it. Use base/timed_wait.h instead.
+/// is_steady member so that those waits do not compile with it. Use base/time/timed_wait.h instead.
 struct Clock {
   using duration = Duration;
   using rep = duration::rep;

@@ -5,8 +5,8 @@
 
 #include <charconv>
 
-#include "base/parse_json.h"
-#include "base/valid_text.h"
+#include "base/text/parse_json.h"
+#include "base/text/valid_text.h"
 
 namespace o2lab {
 

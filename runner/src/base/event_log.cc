@@ -6,7 +6,7 @@
 
 #include "base/error.h"
 #include "base/event_file.h"
-#include "base/real_date.h"
+#include "base/time/real_date.h"
 
 namespace o2lab {
 

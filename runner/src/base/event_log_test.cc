@@ -6,7 +6,7 @@
 #include <fstream>
 
 #include "base/event_file.h"
-#include "base/paths.h"
+#include "base/files/paths.h"
 
 namespace o2lab {
 namespace event_log_test {

@@ -15,7 +15,7 @@
 #include <random>
 
 #include "base/error.h"
-#include "base/file_writer.h"
+#include "base/files/file_writer.h"
 #include "base/input_limits.h"
 
 namespace o2lab {

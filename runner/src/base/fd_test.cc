@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 #include "base/error.h"
-#include "base/paths.h"
-#include "base/temporary_dir.h"
+#include "base/files/paths.h"
+#include "base/files/temporary_dir.h"
 
 namespace o2lab {
 namespace fd_test {

@@ -8,13 +8,13 @@
 #include <sstream>
 #include <thread>
 
-#include "base/parse_json.h"
-#include "base/pattern.h"
+#include "base/files/temporary_dir.h"
 #include "base/refusal_for_test.h"
-#include "base/temporary_dir.h"
-#include "base/toml_nesting.h"
-#include "base/toml_reader.h"
-#include "base/user_text.h"
+#include "base/text/parse_json.h"
+#include "base/text/pattern.h"
+#include "base/text/toml_nesting.h"
+#include "base/text/toml_reader.h"
+#include "base/text/user_text.h"
 #include "bash/script_files.h"
 #include "bash/script_syntax.h"
 #include "reproducer/reproducer_file.h"

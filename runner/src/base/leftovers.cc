@@ -17,10 +17,10 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "base/paths.h"
-#include "base/process.h"
-#include "base/supervisor.h"
-#include "base/valid_text.h"
+#include "base/files/paths.h"
+#include "base/process/process.h"
+#include "base/process/supervisor.h"
+#include "base/text/valid_text.h"
 
 namespace o2lab {
 

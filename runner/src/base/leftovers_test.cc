@@ -10,8 +10,8 @@
 #include <cstdlib>
 
 #include "base/error.h"
-#include "base/paths.h"
-#include "base/process.h"
+#include "base/files/paths.h"
+#include "base/process/process.h"
 
 namespace o2lab {
 namespace leftovers_test {

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "base/error.h"
-#include "base/lab_clock.h"
-#include "base/strings.h"
+#include "base/text/strings.h"
+#include "base/time/lab_clock.h"
 #include "base/timeout_error.h"
 
 namespace o2lab {

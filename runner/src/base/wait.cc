@@ -4,9 +4,9 @@
 #include <algorithm>
 #include <vector>
 
-#include "base/clock_stop.h"
-#include "base/lab_clock.h"
-#include "base/timed_wait.h"
+#include "base/time/clock_stop.h"
+#include "base/time/lab_clock.h"
+#include "base/time/timed_wait.h"
 #include "base/timeout_error.h"
 
 namespace o2lab {

@@ -7,8 +7,8 @@
 #include <set>
 #include <utility>
 
-#include "base/pattern.h"
-#include "base/strings.h"
+#include "base/text/pattern.h"
+#include "base/text/strings.h"
 
 namespace o2lab {
 

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/process.h"
+#include "base/process/process.h"
 
 namespace o2lab::missing_programs_test {
 

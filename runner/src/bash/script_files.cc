@@ -11,9 +11,9 @@
 #include <utility>
 
 #include "base/error.h"
-#include "base/pattern.h"
-#include "base/strings.h"
-#include "base/user_text.h"
+#include "base/text/pattern.h"
+#include "base/text/strings.h"
+#include "base/text/user_text.h"
 #include "bash/script_syntax.h"
 
 namespace o2lab {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/input_limits.h"
-#include "base/strings.h"
+#include "base/text/strings.h"
 
 namespace o2lab {
 

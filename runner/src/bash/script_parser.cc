@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/input_limits.h"
-#include "base/strings.h"
+#include "base/text/strings.h"
 #include "bash/script_lexer.h"
 #include "bash/script_syntax.h"
 

@@ -5,7 +5,7 @@
 
 #include <random>
 
-#include "base/process.h"
+#include "base/process/process.h"
 
 namespace o2lab {
 namespace script_syntax_test {

@@ -7,11 +7,11 @@
 #include <cmath>
 
 #include "base/error.h"
-#include "base/installed.h"
+#include "base/files/installed.h"
 #include "base/once_cache.h"
-#include "base/pattern.h"
-#include "base/toml_reader.h"
-#include "base/user_text.h"
+#include "base/text/pattern.h"
+#include "base/text/toml_reader.h"
+#include "base/text/user_text.h"
 #include "bugs/bug_tables.h"
 #include "caseapi/case_spec.h"
 #include "kernel/kernel_ref.h"

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "base/pattern.h"
+#include "base/text/pattern.h"
 #include "caseapi/case_spec.h"
 #include "caseapi/shipped_cases.h"
 #include "console/kernel_report.h"

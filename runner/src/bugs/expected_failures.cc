@@ -7,12 +7,12 @@
 #include <algorithm>
 
 #include "base/error.h"
-#include "base/pattern.h"
-#include "base/valid_text.h"
+#include "base/text/pattern.h"
+#include "base/text/valid_text.h"
 #include "bugs/bug_tables.h"
 #include "bugs/toml_entries.h"
 #include "judge/excuse.h"
-#include "judge/finding_id.h"
+#include "judge/failure/finding_id.h"
 #include "storage/storage.h"
 
 namespace o2lab {

@@ -4,13 +4,13 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "base/files/temporary_dir.h"
 #include "base/refusal_for_test.h"
-#include "base/temporary_dir.h"
 #include "caseapi/case_spec.h"
-#include "report/junit.h"
-#include "report/known_bug_text.h"
-#include "report/ktap.h"
-#include "report/summary_line.h"
+#include "report/formats/junit.h"
+#include "report/formats/ktap.h"
+#include "report/text/known_bug_text.h"
+#include "report/text/summary_line.h"
 #include "suite/test_result.h"
 
 namespace o2lab {

@@ -4,9 +4,9 @@
 #include <algorithm>
 #include <cstring>
 
+#include "base/files/paths.h"
 #include "base/once_cache.h"
-#include "base/paths.h"
-#include "base/strings.h"
+#include "base/text/strings.h"
 #include "caseapi/lab.h"
 #include "judge/bug_effects.h"
 #include "kernel/kernel_abilities.h"

@@ -4,10 +4,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "base/paths.h"
+#include "base/files/paths.h"
+#include "base/files/temporary_dir.h"
 #include "base/refusal_for_test.h"
-#include "base/strings.h"
-#include "base/temporary_dir.h"
+#include "base/text/strings.h"
 
 namespace o2lab::kernel_bugs_test {
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "bugs/lockdep_reports.h"
 
-#include "base/strings.h"
+#include "base/text/strings.h"
 #include "triage/signature_matcher.h"
 
 namespace o2lab {

@@ -3,8 +3,8 @@
 
 #include <gtest/gtest.h>
 
-#include "base/paths.h"
-#include "base/pattern.h"
+#include "base/files/paths.h"
+#include "base/text/pattern.h"
 
 namespace o2lab::lockdep_reports_test {
 

@@ -4,11 +4,11 @@
 #include <gmock/gmock.h>
 
 #include "judge/unchecked_metrics.h"
-#include "report/console_summary.h"
-#include "report/junit.h"
-#include "report/ktap.h"
-#include "report/markdown.h"
-#include "report/unchecked_text.h"
+#include "report/formats/console_summary.h"
+#include "report/formats/junit.h"
+#include "report/formats/ktap.h"
+#include "report/formats/markdown.h"
+#include "report/text/unchecked_text.h"
 
 namespace o2lab::omissions_test {
 

@@ -2,9 +2,9 @@
 // Matches the symptoms of all known bugs against the stored findings of the planted defects.
 #include <gmock/gmock.h>
 
-#include "base/paths.h"
-#include "base/process.h"
-#include "base/strings.h"
+#include "base/files/paths.h"
+#include "base/process/process.h"
+#include "base/text/strings.h"
 #include "bugs/bug_matches.h"
 
 namespace o2lab::planted_findings_test {

@@ -2,12 +2,12 @@
 // Checks that the records in cases/bugs excuse their own findings, and no similar ones.
 #include <gtest/gtest.h>
 
-#include "base/paths.h"
-#include "base/pattern.h"
-#include "base/temporary_dir.h"
+#include "base/files/paths.h"
+#include "base/files/temporary_dir.h"
+#include "base/text/pattern.h"
 #include "bugs/bug_matches.h"
 #include "bugs/toml_entries.h"
-#include "judge/gfs2_check.h"
+#include "judge/volume/gfs2_check.h"
 
 namespace o2lab::shipped_symptoms_test {
 

@@ -5,13 +5,13 @@
 #include <set>
 
 #include "base/error.h"
-#include "base/pattern.h"
-#include "base/strings.h"
+#include "base/text/pattern.h"
+#include "base/text/strings.h"
 #include "console/kernel_report.h"
+#include "judge/failure/finding_id.h"
 #include "judge/fence_oracle.h"
-#include "judge/finding_id.h"
+#include "judge/fencing/silence_audit.h"
 #include "judge/older_results.h"
-#include "judge/silence_audit.h"
 
 namespace o2lab {
 

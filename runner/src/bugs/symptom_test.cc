@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "judge/finding_id.h"
+#include "judge/failure/finding_id.h"
 #include "judge/results_for_test.h"
 
 namespace o2lab::symptom_test {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "bugs/bug.h"
-#include "judge/failure_signature.h"
+#include "judge/failure/failure_signature.h"
 
 namespace o2lab {
 

@@ -6,8 +6,8 @@
 #include <algorithm>
 
 #include "base/error.h"
-#include "base/toml_nesting.h"
-#include "base/user_text.h"
+#include "base/text/toml_nesting.h"
+#include "base/text/user_text.h"
 #include "bugs/symptom.h"
 
 namespace o2lab {

@@ -6,9 +6,9 @@
 
 #include <sstream>
 
-#include "base/count_text.h"
-#include "base/strings.h"
-#include "base/valid_text.h"
+#include "base/text/count_text.h"
+#include "base/text/strings.h"
+#include "base/text/valid_text.h"
 #include "kernel/kernel_ref.h"
 #include "script/script_case.h"
 

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <map>
 
-#include "base/count_text.h"
+#include "base/text/count_text.h"
 #include "bugs/kernel_bugs.h"
 #include "campaign/bug_folder.h"
 #include "judge/bug_effects.h"

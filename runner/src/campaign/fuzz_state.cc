@@ -4,8 +4,8 @@
 #include <algorithm>
 
 #include "base/error.h"
-#include "base/parse_json.h"
-#include "base/valid_text.h"
+#include "base/text/parse_json.h"
+#include "base/text/valid_text.h"
 
 namespace o2lab {
 

@@ -6,16 +6,16 @@
 #include <algorithm>
 #include <thread>
 
-#include "base/count_text.h"
 #include "base/error.h"
-#include "base/installed.h"
-#include "base/parse_json.h"
+#include "base/files/installed.h"
 #include "base/shell_words.h"
-#include "base/strings.h"
-#include "base/valid_text.h"
+#include "base/text/count_text.h"
+#include "base/text/parse_json.h"
+#include "base/text/strings.h"
+#include "base/text/valid_text.h"
 #include "campaign/fuzz_trials.h"
-#include "report/terminal_text.h"
-#include "report/text.h"
+#include "report/formats/terminal_text.h"
+#include "report/text/text.h"
 #include "run/admission.h"
 #include "run/first_lines.h"
 #include "run/run_trials.h"

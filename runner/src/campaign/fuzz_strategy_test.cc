@@ -3,8 +3,8 @@
 
 #include <gmock/gmock.h>
 
-#include "base/parse_json.h"
-#include "base/strings.h"
+#include "base/text/parse_json.h"
+#include "base/text/strings.h"
 #include "bugs/bug.h"
 #include "run/fake_worker_pool_for_test.h"
 #include "script/script_case.h"

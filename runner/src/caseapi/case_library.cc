@@ -9,13 +9,13 @@
 #include <thread>
 
 #include "base/error.h"
+#include "base/files/paths.h"
+#include "base/files/sha256.h"
+#include "base/files/temporary_dir.h"
 #include "base/input_limits.h"
 #include "base/parallel.h"
-#include "base/paths.h"
-#include "base/process.h"
-#include "base/sha256.h"
-#include "base/strings.h"
-#include "base/temporary_dir.h"
+#include "base/process/process.h"
+#include "base/text/strings.h"
 #include "caseapi/case_spec.h"
 
 namespace o2lab {

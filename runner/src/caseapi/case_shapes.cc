@@ -7,8 +7,8 @@
 #include <array>
 
 #include "base/error.h"
-#include "base/option_words.h"
-#include "base/toml_reader.h"
+#include "base/text/option_words.h"
+#include "base/text/toml_reader.h"
 #include "caseapi/settings.h"
 #include "caseapi/shipped_cases.h"
 #include "stack/stack.h"

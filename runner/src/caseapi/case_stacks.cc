@@ -6,8 +6,8 @@
 #include <algorithm>
 
 #include "base/error.h"
-#include "base/pattern.h"
-#include "base/strings.h"
+#include "base/text/pattern.h"
+#include "base/text/strings.h"
 #include "caseapi/case_shapes.h"
 #include "caseapi/case_storage.h"
 #include "caseapi/series_parts.h"

@@ -3,11 +3,11 @@
 
 #include <algorithm>
 
-#include "base/pass_time.h"
+#include "base/time/pass_time.h"
 #include "cluster/volume_disks.h"
 #include "fault/fault_effect.h"
 #include "judge/clock_lag.h"
-#include "judge/fence_interval.h"
+#include "judge/fencing/fence_interval.h"
 #include "stack/o2cb_events.h"
 #include "stack/o2cb_script.h"
 

@@ -6,7 +6,7 @@
 #include "caseapi/unlock_sleeps.h"
 #include "fault/fault_check.h"
 #include "fault/node_fault.h"
-#include "judge/cause_names.h"
+#include "judge/fencing/cause_names.h"
 
 namespace o2lab {
 

@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "base/paths.h"
+#include "base/files/paths.h"
 #include "caseapi/lab.h"
 #include "vm/fake_hypervisor_for_test.h"
 

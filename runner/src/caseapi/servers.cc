@@ -11,12 +11,12 @@
 #include <sstream>
 
 #include "base/error.h"
+#include "base/files/paths.h"
 #include "base/line_splitter.h"
-#include "base/paths.h"
-#include "base/process.h"
-#include "base/strings.h"
+#include "base/process/process.h"
+#include "base/text/strings.h"
 #include "console/kernel_report.h"
-#include "judge/audit.h"
+#include "judge/audits/audit_checks.h"
 
 namespace o2lab {
 

@@ -6,10 +6,10 @@
 #include <algorithm>
 
 #include "base/error.h"
-#include "base/strings.h"
-#include "base/toml_reader.h"
-#include "base/units.h"
-#include "base/valid_text.h"
+#include "base/text/strings.h"
+#include "base/text/toml_reader.h"
+#include "base/text/units.h"
+#include "base/text/valid_text.h"
 #include "kernel/kernel_argument.h"
 
 namespace o2lab {

@@ -2,7 +2,7 @@
 // The rows of the table of settings; see settings.h.
 #include <fmt/format.h>
 
-#include "base/strings.h"
+#include "base/text/strings.h"
 #include "caseapi/series_parts.h"
 #include "caseapi/setting_values.h"
 #include "caseapi/settings.h"

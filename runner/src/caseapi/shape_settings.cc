@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "base/strings.h"
+#include "base/text/strings.h"
 #include "caseapi/case_shapes.h"
 #include "caseapi/setting_values.h"
 

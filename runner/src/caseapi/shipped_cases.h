@@ -2,8 +2,8 @@
 // Distinguishes the cases that come with the lab from those of the user.
 #pragma once
 
-#include "base/paths.h"
-#include "base/strings.h"
+#include "base/files/paths.h"
+#include "base/text/strings.h"
 #include "caseapi/case_spec.h"
 
 namespace o2lab {

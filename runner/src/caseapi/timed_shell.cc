@@ -2,7 +2,7 @@
 #include "caseapi/timed_shell.h"
 
 #include "base/shell_words.h"
-#include "base/strings.h"
+#include "base/text/strings.h"
 
 namespace o2lab {
 

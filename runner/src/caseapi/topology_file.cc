@@ -5,9 +5,9 @@
 #include <optional>
 
 #include "base/error.h"
-#include "base/paths.h"
-#include "base/toml_reader.h"
-#include "base/user_text.h"
+#include "base/files/paths.h"
+#include "base/text/toml_reader.h"
+#include "base/text/user_text.h"
 #include "caseapi/case_shapes.h"
 #include "caseapi/settings.h"
 #include "stack/corosync_import.h"

@@ -5,10 +5,10 @@
 
 #include <csignal>
 
-#include "base/clock_deadline.h"
-#include "base/count_text.h"
-#include "base/lab_clock.h"
-#include "base/signals.h"
+#include "base/process/signals.h"
+#include "base/text/count_text.h"
+#include "base/time/clock_deadline.h"
+#include "base/time/lab_clock.h"
 #include "caseapi/recovery_master.h"
 #include "caseapi/task_parks.h"
 #include "cluster/volume_disks.h"

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "caseapi/unlock_sleeps.h"
 
-#include "base/pattern.h"
-#include "base/strings.h"
+#include "base/text/pattern.h"
+#include "base/text/strings.h"
 #include "kernel/sleep_module.h"
 
 namespace o2lab {

@@ -3,7 +3,7 @@
 
 #include <fmt/ranges.h>
 
-#include "base/strings.h"
+#include "base/text/strings.h"
 #include "stack/file_systems.h"
 #include "stack/mkfs_command.h"
 

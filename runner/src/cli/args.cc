@@ -8,8 +8,8 @@
 #include <type_traits>
 
 #include "base/error.h"
-#include "base/installed.h"
-#include "base/nearest_name.h"
+#include "base/files/installed.h"
+#include "base/text/nearest_name.h"
 
 namespace o2lab {
 

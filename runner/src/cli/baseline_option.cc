@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "cli/baseline_option.h"
 
-#include "base/option_words.h"
-#include "base/paths.h"
-#include "base/pattern.h"
+#include "base/files/paths.h"
+#include "base/text/option_words.h"
+#include "base/text/pattern.h"
 
 namespace o2lab {
 

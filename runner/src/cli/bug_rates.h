@@ -3,7 +3,7 @@
 #pragma once
 
 #include "base/error.h"
-#include "base/paths.h"
+#include "base/files/paths.h"
 #include "bugs/bug.h"
 #include "stats/new_findings.h"
 

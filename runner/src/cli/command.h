@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "base/error.h"
-#include "base/installed.h"
-#include "base/paths.h"
+#include "base/files/installed.h"
+#include "base/files/paths.h"
 #include "cli/args.h"
 #include "kernel/kernel_request.h"
 #include "report/journal.h"

@@ -4,8 +4,8 @@
 #include <cmath>
 
 #include "base/error.h"
-#include "base/option_words.h"
-#include "base/strings.h"
+#include "base/text/option_words.h"
+#include "base/text/strings.h"
 
 namespace o2lab {
 

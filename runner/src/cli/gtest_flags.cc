@@ -13,8 +13,8 @@
 #include <string>
 
 #include "base/error.h"
-#include "base/installed.h"
-#include "base/strings.h"
+#include "base/files/installed.h"
+#include "base/text/strings.h"
 
 namespace o2lab {
 

@@ -8,7 +8,7 @@
 #include <optional>
 #include <string_view>
 
-#include "report/terminal_text.h"
+#include "report/formats/terminal_text.h"
 
 namespace o2lab {
 namespace {

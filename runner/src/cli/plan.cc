@@ -8,11 +8,11 @@
 #include <cstring>
 
 #include "base/error.h"
-#include "base/parse_json.h"
-#include "base/user_text.h"
-#include "base/valid_text.h"
+#include "base/text/parse_json.h"
+#include "base/text/user_text.h"
+#include "base/text/valid_text.h"
 #include "caseapi/case_spec.h"
-#include "report/json.h"
+#include "report/formats/json.h"
 
 namespace o2lab {
 

@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "cli/inputs.h"
+#include "cli/builds/inputs.h"
 #include "cli/run_arguments.h"
-#include "report/merge.h"
+#include "report/merge/merge.h"
 
 namespace o2lab {
 

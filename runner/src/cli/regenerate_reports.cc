@@ -4,11 +4,11 @@
 #include <fmt/format.h>
 
 #include "base/error.h"
-#include "report/history.h"
-#include "report/html.h"
+#include "history/history.h"
+#include "history/stored_runs.h"
+#include "report/events/run_events.h"
+#include "report/html/html.h"
 #include "report/outcome.h"
-#include "report/run_events.h"
-#include "report/stored_runs.h"
 #include "report/write.h"
 
 namespace o2lab {

@@ -8,13 +8,13 @@
 
 #include <set>
 
-#include "base/process.h"
-#include "base/temporary_dir.h"
+#include "base/files/temporary_dir.h"
+#include "base/process/process.h"
 #include "bugs/bug.h"
 #include "bugs/expected_failures.h"
 #include "campaign/fuzz_state.h"
 #include "commands/try/patch_answer.h"
-#include "report/json.h"
+#include "report/formats/json.h"
 
 namespace o2lab {
 namespace released_files_test {

@@ -6,8 +6,8 @@
 
 #include "base/error.h"
 #include "base/fd.h"
-#include "base/paths.h"
-#include "base/temporary_dir.h"
+#include "base/files/paths.h"
+#include "base/files/temporary_dir.h"
 #include "commands/run/run_remote.h"
 
 namespace o2lab {

@@ -4,8 +4,8 @@
 
 #include <map>
 
+#include "cli/cases/selection.h"
 #include "cli/command.h"
-#include "cli/selection.h"
 #include "run/worker_pool.h"
 
 namespace o2lab {

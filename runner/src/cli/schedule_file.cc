@@ -4,8 +4,8 @@
 #include <nlohmann/json.hpp>
 
 #include "base/error.h"
-#include "base/parse_json.h"
-#include "base/user_text.h"
+#include "base/text/parse_json.h"
+#include "base/text/user_text.h"
 
 namespace o2lab {
 

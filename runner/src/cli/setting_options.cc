@@ -4,7 +4,7 @@
 #include "base/error.h"
 #include "caseapi/case_stacks.h"
 #include "caseapi/setting_values.h"
-#include "report/terminal_text.h"
+#include "report/formats/terminal_text.h"
 #include "reproducer/reproducer_file.h"
 #include "suite/test_result.h"
 

@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "base/error.h"
-#include "base/installed.h"
+#include "base/files/installed.h"
 #include "caseapi/case_stacks.h"
 #include "caseapi/settings.h"
 #include "caseapi/topology_file.h"

@@ -6,7 +6,7 @@
 #include <algorithm>
 
 #include "base/error.h"
-#include "base/installed.h"
+#include "base/files/installed.h"
 #include "caseapi/case_spec.h"
 #include "kernel/kernel_name.h"
 #include "reproducer/reproducer_file.h"

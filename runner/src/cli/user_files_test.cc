@@ -9,10 +9,10 @@
 #include <random>
 
 #include "base/error.h"
-#include "base/paths.h"
-#include "base/temporary_dir.h"
-#include "base/user_text.h"
-#include "base/valid_text.h"
+#include "base/files/paths.h"
+#include "base/files/temporary_dir.h"
+#include "base/text/user_text.h"
+#include "base/text/valid_text.h"
 #include "bash/script_syntax.h"
 #include "bugs/expected_failures.h"
 #include "caseapi/topology_file.h"

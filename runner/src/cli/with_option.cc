@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "base/option_words.h"
+#include "base/text/option_words.h"
 #include "cli/baseline_option.h"
 #include "cli/command.h"
 #include "kernel/build_request.h"

@@ -7,7 +7,7 @@
 #include <set>
 
 #include "base/error.h"
-#include "base/paths.h"
+#include "base/files/paths.h"
 #include "caseapi/settings.h"
 #include "cli/command.h"
 #include "cli/remote_host.h"

@@ -4,8 +4,8 @@
 
 #include <memory>
 
-#include "base/temporary_dir.h"
-#include "cli/selection.h"
+#include "base/files/temporary_dir.h"
+#include "cli/cases/selection.h"
 #include "xfstests/test_list.h"
 
 namespace o2lab {

@@ -13,10 +13,10 @@
 #include <set>
 #include <vector>
 
-#include "base/archive.h"
 #include "base/error.h"
-#include "base/parse_json.h"
-#include "base/valid_text.h"
+#include "base/files/archive.h"
+#include "base/text/parse_json.h"
+#include "base/text/valid_text.h"
 
 namespace o2lab {
 

@@ -6,7 +6,7 @@
 
 #include <set>
 
-#include "base/temporary_dir.h"
+#include "base/files/temporary_dir.h"
 #include "base/wait.h"
 #include "stack/checkpoint_key.h"
 

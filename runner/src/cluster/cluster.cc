@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "cluster/cluster.h"
 
-#include "base/cpu_time.h"
 #include "base/error.h"
 #include "base/parallel.h"
+#include "base/process/cpu_time.h"
 #include "cluster/direct_link.h"
 #include "cluster/guest_memory.h"
 #include "cluster/node_requirements.h"

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The methods of Cluster that save nodes to checkpoints and start nodes from them.
-#include "base/archive.h"
 #include "base/error.h"
-#include "base/pass_time.h"
+#include "base/files/archive.h"
+#include "base/time/pass_time.h"
 #include "cluster/cluster.h"
 #include "cluster/guest_memory.h"
 #include "disk/sparse_file.h"

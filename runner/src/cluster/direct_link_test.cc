@@ -6,7 +6,7 @@
 #include <fstream>
 
 #include "base/error.h"
-#include "base/paths.h"
+#include "base/files/paths.h"
 
 namespace o2lab {
 namespace direct_link_test {

@@ -9,8 +9,8 @@
 #include <cstring>
 #include <memory>
 
-#include "base/archive.h"
 #include "base/error.h"
+#include "base/files/archive.h"
 #include "disk/sparse_file.h"
 
 namespace o2lab {

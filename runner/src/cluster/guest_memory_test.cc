@@ -9,7 +9,7 @@
 #include <random>
 
 #include "base/error.h"
-#include "base/temporary_dir.h"
+#include "base/files/temporary_dir.h"
 #include "disk/sparse_file.h"
 
 namespace o2lab {

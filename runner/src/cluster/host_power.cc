@@ -6,8 +6,8 @@
 #include <sstream>
 
 #include "base/error.h"
-#include "base/lab_clock.h"
-#include "base/valid_text.h"
+#include "base/text/valid_text.h"
+#include "base/time/lab_clock.h"
 #include "cluster/node_name.h"
 
 namespace o2lab {

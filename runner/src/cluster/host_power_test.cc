@@ -9,7 +9,7 @@
 #include <set>
 
 #include "base/error.h"
-#include "base/paths.h"
+#include "base/files/paths.h"
 #include "base/wait.h"
 
 namespace o2lab {

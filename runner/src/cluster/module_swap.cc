@@ -9,7 +9,7 @@
 #include <sstream>
 
 #include "base/error.h"
-#include "base/parse_json.h"
+#include "base/text/parse_json.h"
 
 namespace o2lab {
 

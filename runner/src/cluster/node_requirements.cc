@@ -5,8 +5,8 @@
 
 #include "base/error.h"
 #include "base/shell_words.h"
-#include "base/strings.h"
-#include "base/valid_text.h"
+#include "base/text/strings.h"
+#include "base/text/valid_text.h"
 
 namespace o2lab {
 

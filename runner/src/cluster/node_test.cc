@@ -10,8 +10,8 @@
 #include <thread>
 
 #include "base/error.h"
-#include "base/paths.h"
-#include "base/process.h"
+#include "base/files/paths.h"
+#include "base/process/process.h"
 #include "vm/fake_hypervisor_for_test.h"
 
 namespace o2lab {

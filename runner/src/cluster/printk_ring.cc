@@ -12,7 +12,7 @@
 #include <set>
 #include <stdexcept>
 
-#include "base/strings.h"
+#include "base/text/strings.h"
 #include "console/console_line.h"
 
 namespace o2lab {

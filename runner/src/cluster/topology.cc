@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
-#include "base/toml_reader.h"
+#include "base/text/toml_reader.h"
 #include "cluster/requirements_text.h"
 #include "net/corosync_links.h"
 #include "storage/mkfs_options.h"

@@ -2,7 +2,7 @@
 #include "cluster/volume_disks.h"
 
 #include "base/error.h"
-#include "base/valid_text.h"
+#include "base/text/valid_text.h"
 
 namespace o2lab {
 

@@ -9,7 +9,7 @@
 #include <csignal>
 #include <vector>
 
-#include "base/paths.h"
+#include "base/files/paths.h"
 #include "base/wait.h"
 
 namespace o2lab {

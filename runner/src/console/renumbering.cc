@@ -5,7 +5,7 @@
 #include <array>
 #include <cctype>
 
-#include "base/strings.h"
+#include "base/text/strings.h"
 
 namespace o2lab {
 

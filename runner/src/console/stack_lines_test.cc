@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "base/temporary_dir.h"
+#include "base/files/temporary_dir.h"
 
 // This test program stands in for a kernel.
 extern "C" __attribute__((noinline)) int o2lab_function_with_lines(int n);

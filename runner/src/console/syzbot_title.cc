@@ -5,7 +5,7 @@
 #include <array>
 #include <vector>
 
-#include "base/strings.h"
+#include "base/text/strings.h"
 #include "console/report_frames.h"
 #include "console/report_rules.h"
 

@@ -5,7 +5,7 @@
 
 #include "base/error.h"
 #include "base/shell_words.h"
-#include "base/strings.h"
+#include "base/text/strings.h"
 
 namespace o2lab {
 

@@ -3,7 +3,7 @@
 
 #include <gmock/gmock.h>
 
-#include "base/temporary_dir.h"
+#include "base/files/temporary_dir.h"
 
 namespace o2lab::gdb_script_test {
 

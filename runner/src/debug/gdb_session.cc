@@ -8,8 +8,8 @@
 #include <array>
 #include <cerrno>
 
-#include "base/clock_stop.h"
 #include "base/error.h"
+#include "base/time/clock_stop.h"
 #include "debug/gdb_protocol.h"
 #include "vm/gdb_stub.h"
 

@@ -9,7 +9,7 @@
 #include <charconv>
 
 #include "base/error.h"
-#include "base/strings.h"
+#include "base/text/strings.h"
 
 namespace o2lab {
 

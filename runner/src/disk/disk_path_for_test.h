@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
-#include "base/large_files_dir_for_test.h"
-#include "base/paths.h"
-#include "base/process.h"
+#include "base/files/large_files_dir_for_test.h"
+#include "base/files/paths.h"
+#include "base/process/process.h"
 #include "base/wait.h"
 #include "disk/disk_log.h"
 #include "disk/nbdkit_disk_path.h"

@@ -12,12 +12,12 @@
 #include <cerrno>
 #include <cstring>
 
-#include "base/clock_stop.h"
 #include "base/error.h"
-#include "base/installed.h"
+#include "base/files/installed.h"
 #include "base/nbd_disk.h"
-#include "base/strings.h"
-#include "base/valid_text.h"
+#include "base/text/strings.h"
+#include "base/text/valid_text.h"
+#include "base/time/clock_stop.h"
 #include "base/wait.h"
 
 namespace o2lab {

@@ -14,7 +14,7 @@
 #include "base/clock.h"
 #include "base/event_log.h"
 #include "base/fd.h"
-#include "base/process.h"
+#include "base/process/process.h"
 #include "disk/disk_path.h"
 
 namespace o2lab {
@@ -64,7 +64,7 @@ class NbdkitDiskPath final : public DiskPath {
     fs::path log_file;  ///< log of the requests, appended to; empty: no log
     /// file to which nbdkit's output is appended; if empty, `log_file` with the suffix ".err"
     fs::path messages;
-    fs::path clock_file{};        ///< file of the lab clock (base/lab_clock.h); empty: the host's clock
+    fs::path clock_file{};        ///< file of the lab clock (base/time/lab_clock.h); empty: the host's clock
     uint32_t sector_bytes = 512;  ///< the sector size that the node sees
     std::vector<size_t> units{};  ///< the indexes in NodeSpec::disks of the devices that use this path
   };

@@ -10,7 +10,7 @@
 #include <string>
 
 #include "base/error.h"
-#include "base/temporary_dir.h"
+#include "base/files/temporary_dir.h"
 
 namespace o2lab {
 namespace shared_disk_test {

@@ -12,7 +12,7 @@
 #include <cstring>
 
 #include "base/error.h"
-#include "base/lab_clock.h"
+#include "base/time/lab_clock.h"
 
 namespace o2lab {
 

@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "base/error.h"
-#include "base/process.h"
+#include "base/process/process.h"
 #include "base/wait.h"
 
 namespace o2lab {

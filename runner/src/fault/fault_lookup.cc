@@ -5,8 +5,8 @@
 #include <algorithm>
 
 #include "base/error.h"
-#include "base/nearest_name.h"
-#include "base/strings.h"
+#include "base/text/nearest_name.h"
+#include "base/text/strings.h"
 #include "fault/fault_table.h"
 
 namespace o2lab {

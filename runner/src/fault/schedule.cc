@@ -8,7 +8,7 @@
 #include <random>
 
 #include "base/error.h"
-#include "base/strings.h"
+#include "base/text/strings.h"
 #include "model/quorum_rule.h"
 
 namespace o2lab {

@@ -4,9 +4,9 @@
 #include <algorithm>
 
 #include "base/error.h"
-#include "base/nearest_name.h"
-#include "base/pattern.h"
-#include "base/strings.h"
+#include "base/text/nearest_name.h"
+#include "base/text/pattern.h"
+#include "base/text/strings.h"
 #include "fault/fault_table.h"
 #include "fault/kernel_place.h"
 #include "fault/write_classifier.h"

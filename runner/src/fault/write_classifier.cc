@@ -5,8 +5,8 @@
 #include <cstdio>
 
 #include "base/error.h"
-#include "base/process.h"
-#include "base/strings.h"
+#include "base/process/process.h"
+#include "base/text/strings.h"
 #include "disk/debugfs_command.h"
 #include "net/tcp_segment.h"
 

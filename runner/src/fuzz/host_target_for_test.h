@@ -12,10 +12,10 @@
 #include <functional>
 
 #include "base/error.h"
-#include "base/installed.h"
+#include "base/files/installed.h"
+#include "base/files/temporary_dir.h"
 #include "base/line_splitter.h"
-#include "base/strings.h"
-#include "base/temporary_dir.h"
+#include "base/text/strings.h"
 #include "fuzz/generator.h"
 #include "fuzz/target.h"
 

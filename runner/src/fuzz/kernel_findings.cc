@@ -3,8 +3,8 @@
 
 #include <fmt/ranges.h>
 
-#include "base/pattern.h"
-#include "base/strings.h"
+#include "base/text/pattern.h"
+#include "base/text/strings.h"
 #include "console/kernel_report.h"
 #include "console/report_frames.h"
 

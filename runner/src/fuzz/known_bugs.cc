@@ -6,10 +6,10 @@
 #include <algorithm>
 
 #include "base/error.h"
+#include "base/files/paths.h"
 #include "base/once_cache.h"
-#include "base/paths.h"
-#include "base/pattern.h"
-#include "base/strings.h"
+#include "base/text/pattern.h"
+#include "base/text/strings.h"
 #include "bugs/bug_tables.h"
 #include "bugs/symptom.h"
 #include "bugs/toml_entries.h"

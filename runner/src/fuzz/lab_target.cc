@@ -3,14 +3,14 @@
 
 #include <fmt/ranges.h>
 
-#include "base/pattern.h"
-#include "base/process.h"
-#include "base/strings.h"
+#include "base/process/process.h"
+#include "base/text/pattern.h"
+#include "base/text/strings.h"
 #include "fuzz/failover_calls.h"
 #include "fuzz/kernel_findings.h"
 #include "fuzz/model.h"
 #include "fuzz/quota_check.h"
-#include "judge/audit.h"
+#include "judge/audits/audit_checks.h"
 #include "stack/file_systems.h"
 #include "stack/mkfs_command.h"
 

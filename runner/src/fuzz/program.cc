@@ -7,7 +7,7 @@
 #include <bit>
 
 #include "base/error.h"
-#include "base/strings.h"
+#include "base/text/strings.h"
 #include "stack/file_systems.h"
 
 namespace o2lab {

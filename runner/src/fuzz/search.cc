@@ -5,8 +5,8 @@
 
 #include <algorithm>
 
-#include "base/sha256.h"
-#include "base/strings.h"
+#include "base/files/sha256.h"
+#include "base/text/strings.h"
 #include "fuzz/failover_generator.h"
 #include "fuzz/shrinker.h"
 #include "judge/unchecked_metrics.h"

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/strings.h"
+#include "base/text/strings.h"
 
 namespace o2lab {
 namespace {

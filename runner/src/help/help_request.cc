@@ -4,8 +4,8 @@
 #include <fmt/format.h>
 
 #include "base/error.h"
-#include "base/installed.h"
-#include "base/paths.h"
+#include "base/files/installed.h"
+#include "base/files/paths.h"
 #include "base/version.h"
 #include "help/help_formats.h"
 #include "help/short_help.h"

@@ -8,7 +8,7 @@
 #include <cstdlib>
 #include <utility>
 
-#include "base/strings.h"
+#include "base/text/strings.h"
 #include "help/help_formats.h"
 
 namespace o2lab {

@@ -7,7 +7,7 @@
 #include <array>
 #include <string_view>
 
-#include "base/strings.h"
+#include "base/text/strings.h"
 
 namespace o2lab {
 namespace {

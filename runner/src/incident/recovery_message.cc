@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "incident/recovery_message.h"
 
-#include "base/strings.h"
+#include "base/text/strings.h"
 
 namespace o2lab {
 namespace {

@@ -4,10 +4,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/strings.h"
+#include "base/text/strings.h"
 #include "console/report_rules.h"
-#include "judge/audits.h"
-#include "judge/finding_id.h"
+#include "judge/audits/audit_table.h"
+#include "judge/failure/finding_id.h"
 
 namespace o2lab {
 

@@ -6,11 +6,11 @@
 #include <set>
 #include <string_view>
 
-#include "base/pattern.h"
-#include "base/strings.h"
+#include "base/text/pattern.h"
+#include "base/text/strings.h"
 #include "cluster/topology.h"
-#include "judge/dlm_wait_audit.h"
-#include "judge/silence_audit.h"
+#include "judge/dlm/dlm_wait_audit.h"
+#include "judge/fencing/silence_audit.h"
 
 namespace o2lab {
 

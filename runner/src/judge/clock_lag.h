@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "base/lab_clock.h"
+#include "base/time/lab_clock.h"
 #include "judge/result.h"
 #include "vm/accel.h"
 

@@ -4,9 +4,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "base/lab_clock_for_test.h"
+#include "base/files/temporary_dir.h"
 #include "base/parallel.h"
-#include "base/temporary_dir.h"
+#include "base/time/lab_clock_for_test.h"
 #include "base/timeout_error.h"
 #include "base/wait.h"
 #include "judge/case_record.h"

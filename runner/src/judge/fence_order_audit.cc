@@ -8,12 +8,12 @@
 #include <optional>
 #include <set>
 
-#include "judge/fence_audit.h"
-#include "judge/membership_declarations.h"
-#include "judge/node_event_audit.h"
-#include "judge/sbd_record.h"
-#include "judge/timeline.h"
-#include "judge/unjudged_deaths.h"
+#include "judge/audits/node_event_audit.h"
+#include "judge/events/timeline.h"
+#include "judge/fencing/fence_audit.h"
+#include "judge/fencing/membership_declarations.h"
+#include "judge/fencing/sbd_record.h"
+#include "judge/fencing/unjudged_deaths.h"
 
 namespace o2lab {
 

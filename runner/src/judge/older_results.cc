@@ -6,8 +6,8 @@
 #include <algorithm>
 #include <cstdio>
 
-#include "base/strings.h"
-#include "judge/fence_audit.h"
+#include "base/text/strings.h"
+#include "judge/fencing/fence_audit.h"
 
 namespace o2lab {
 

@@ -8,8 +8,8 @@
 #include <cmath>
 #include <ctime>
 
-#include "base/count_text.h"
-#include "judge/headline.h"
+#include "base/text/count_text.h"
+#include "judge/failure/headline.h"
 #include "judge/setup_failure.h"
 #include "stack/stack.h"
 

@@ -206,8 +206,8 @@ struct CaseResult {
   AccelAndClock accel_and_clock = {};    ///< of the last attempt
   bool operator==(const CaseResult&) const = default;
 
-  /// Stores a metric in results.json, verdict.json and junit.xml. A row in report/columns.cc adds it to the
-  /// HTML report. `key` is snake_case and ends in the unit. A value that is not finite is ignored.
+  /// Stores a metric in results.json, verdict.json and junit.xml. A row in report/html/columns.cc adds it to
+  /// the HTML report. `key` is snake_case and ends in the unit. A value that is not finite is ignored.
   void add_metric(const std::string& key, double value);
   /// Name in earlier releases.
   void fact(const std::string& key, double value) { add_metric(key, value); }

@@ -7,8 +7,8 @@
 #include <span>
 #include <vector>
 
-#include "base/strings.h"
-#include "base/valid_text.h"
+#include "base/text/strings.h"
+#include "base/text/valid_text.h"
 
 namespace o2lab {
 

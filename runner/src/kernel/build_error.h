@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "base/error.h"
-#include "base/process.h"
+#include "base/process/process.h"
 
 namespace o2lab {
 

@@ -8,8 +8,8 @@
 #include <mutex>
 
 #include "base/error.h"
-#include "base/parse_json.h"
-#include "base/strings.h"
+#include "base/text/parse_json.h"
+#include "base/text/strings.h"
 #include "kernel/builds.h"
 #include "kernel/kernel_additions.h"
 #include "kernel/kernel_request.h"

@@ -8,9 +8,9 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "base/memory_file.h"
-#include "base/process.h"
-#include "base/strings.h"
+#include "base/files/memory_file.h"
+#include "base/process/process.h"
+#include "base/text/strings.h"
 #include "kernel/build_error.h"
 
 namespace o2lab {

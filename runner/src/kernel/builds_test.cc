@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
-#include "base/temporary_dir.h"
+#include "base/files/temporary_dir.h"
 
 namespace o2lab {
 namespace builds_test {

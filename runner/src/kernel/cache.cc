@@ -12,11 +12,11 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
-#include "base/parse_json.h"
-#include "base/pattern.h"
-#include "base/sha256.h"
-#include "base/strings.h"
-#include "base/temporary_dir.h"
+#include "base/files/sha256.h"
+#include "base/files/temporary_dir.h"
+#include "base/text/parse_json.h"
+#include "base/text/pattern.h"
+#include "base/text/strings.h"
 #include "kernel/build_request.h"
 
 namespace o2lab {

@@ -6,9 +6,9 @@
 
 #include <set>
 
-#include "base/parse_json.h"
-#include "base/process.h"
-#include "base/strings.h"
+#include "base/process/process.h"
+#include "base/text/parse_json.h"
+#include "base/text/strings.h"
 
 namespace o2lab {
 

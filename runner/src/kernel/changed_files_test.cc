@@ -5,8 +5,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/process.h"
-#include "base/temporary_dir.h"
+#include "base/files/temporary_dir.h"
+#include "base/process/process.h"
 
 namespace o2lab::changed_files_test {
 

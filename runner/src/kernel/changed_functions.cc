@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "base/count_text.h"
+#include "base/text/count_text.h"
 #include "kernel/changed_files.h"
 #include "kernel/module_code.h"
 

@@ -5,8 +5,8 @@
 #include <gmock/gmock.h>
 
 #include "base/error.h"
-#include "base/process.h"
-#include "base/temporary_dir.h"
+#include "base/files/temporary_dir.h"
+#include "base/process/process.h"
 
 namespace o2lab::changed_functions_test {
 

@@ -6,7 +6,7 @@
 #include <map>
 #include <set>
 
-#include "base/strings.h"
+#include "base/text/strings.h"
 
 namespace o2lab {
 

@@ -8,9 +8,9 @@
 #include <optional>
 
 #include "base/error.h"
-#include "base/installed.h"
-#include "base/sha256.h"
-#include "base/strings.h"
+#include "base/files/installed.h"
+#include "base/files/sha256.h"
+#include "base/text/strings.h"
 #include "kernel/build_request.h"
 #include "kernel/build_script.h"
 #include "kernel/kernel_abilities.h"

@@ -6,8 +6,8 @@
 #include <algorithm>
 
 #include "base/once_cache.h"
-#include "base/parse_json.h"
-#include "base/strings.h"
+#include "base/text/parse_json.h"
+#include "base/text/strings.h"
 #include "kernel/kernel_ref.h"
 
 namespace o2lab {

@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "base/installed.h"
+#include "base/files/installed.h"
 #include "kernel/usable_fixes.h"
 
 namespace o2lab::kernel_additions_test {

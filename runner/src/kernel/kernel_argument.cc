@@ -9,10 +9,10 @@
 #include <set>
 
 #include "base/error.h"
-#include "base/paths.h"
-#include "base/pattern.h"
-#include "base/sha256.h"
-#include "base/strings.h"
+#include "base/files/paths.h"
+#include "base/files/sha256.h"
+#include "base/text/pattern.h"
+#include "base/text/strings.h"
 #include "kernel/build_request.h"
 #include "kernel/kernel_additions.h"
 

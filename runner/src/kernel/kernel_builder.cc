@@ -6,8 +6,8 @@
 #include <sstream>
 
 #include "base/error.h"
-#include "base/installed.h"
-#include "base/strings.h"
+#include "base/files/installed.h"
+#include "base/text/strings.h"
 #include "kernel/build_request.h"
 #include "kernel/builds.h"
 #include "kernel/changed_files.h"

@@ -5,7 +5,7 @@
 #include <map>
 #include <vector>
 
-#include "base/strings.h"
+#include "base/text/strings.h"
 #include "kernel/builds.h"
 
 namespace o2lab {

@@ -3,8 +3,8 @@
 
 #include <fmt/format.h>
 
-#include "base/pattern.h"
-#include "base/strings.h"
+#include "base/text/pattern.h"
+#include "base/text/strings.h"
 
 namespace o2lab {
 

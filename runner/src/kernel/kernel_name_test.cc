@@ -4,8 +4,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "base/paths.h"
-#include "base/temporary_dir.h"
+#include "base/files/paths.h"
+#include "base/files/temporary_dir.h"
 
 namespace o2lab {
 namespace kernel_name_test {

@@ -7,8 +7,8 @@
 #include <array>
 #include <cctype>
 
-#include "base/pattern.h"
-#include "base/strings.h"
+#include "base/text/pattern.h"
+#include "base/text/strings.h"
 #include "kernel/kernel_additions.h"
 
 namespace o2lab {

@@ -4,9 +4,9 @@
 #include <algorithm>
 
 #include "base/error.h"
-#include "base/installed.h"
+#include "base/files/installed.h"
 #include "base/shell_words.h"
-#include "base/strings.h"
+#include "base/text/strings.h"
 #include "kernel/build_request.h"
 #include "kernel/kernel_additions.h"
 #include "kernel/usable_fixes.h"

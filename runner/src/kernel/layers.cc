@@ -4,8 +4,8 @@
 #include <fmt/ranges.h>
 
 #include "base/error.h"
-#include "base/parse_json.h"
-#include "base/sha256.h"
+#include "base/files/sha256.h"
+#include "base/text/parse_json.h"
 #include "kernel/build_script.h"
 
 namespace o2lab {

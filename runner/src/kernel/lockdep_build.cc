@@ -4,9 +4,9 @@
 #include <algorithm>
 #include <thread>
 
-#include "base/count_text.h"
-#include "base/parse_json.h"
-#include "base/paths.h"
+#include "base/files/paths.h"
+#include "base/text/count_text.h"
+#include "base/text/parse_json.h"
 
 namespace o2lab {
 

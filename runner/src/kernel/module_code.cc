@@ -5,8 +5,8 @@
 #include <cstdlib>
 
 #include "base/error.h"
-#include "base/process.h"
-#include "base/strings.h"
+#include "base/process/process.h"
+#include "base/text/strings.h"
 
 namespace o2lab {
 

@@ -3,10 +3,10 @@
 
 #include <fmt/format.h>
 
+#include "base/files/installed.h"
 #include "base/input_limits.h"
-#include "base/installed.h"
-#include "base/pattern.h"
-#include "base/strings.h"
+#include "base/text/pattern.h"
+#include "base/text/strings.h"
 
 namespace o2lab {
 

@@ -9,9 +9,9 @@
 #include <set>
 
 #include "base/error.h"
-#include "base/installed.h"
-#include "base/parse_json.h"
-#include "base/strings.h"
+#include "base/files/installed.h"
+#include "base/text/parse_json.h"
+#include "base/text/strings.h"
 #include "kernel/build_request.h"
 #include "kernel/builds.h"
 #include "kernel/kernel_additions.h"

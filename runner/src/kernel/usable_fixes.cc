@@ -3,7 +3,7 @@
 
 #include <fmt/ranges.h>
 
-#include "base/parse_json.h"
+#include "base/text/parse_json.h"
 
 namespace o2lab {
 

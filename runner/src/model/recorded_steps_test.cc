@@ -6,7 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/fd.h"
-#include "base/strings.h"
+#include "base/text/strings.h"
 #include "model/cluster_model.h"
 #include "model/step_json.h"
 

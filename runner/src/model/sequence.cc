@@ -8,8 +8,8 @@
 #include <map>
 
 #include "base/error.h"
-#include "base/strings.h"
-#include "base/units.h"
+#include "base/text/strings.h"
+#include "base/text/units.h"
 #include "model/step_plan.h"
 
 namespace o2lab::model {

@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
-#include "base/pass_time.h"
-#include "base/strings.h"
+#include "base/text/strings.h"
+#include "base/time/pass_time.h"
 #include "bugs/kernel_bugs.h"
 #include "caseapi/series_parts.h"
 #include "judge/case_skip.h"

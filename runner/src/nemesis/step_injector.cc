@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "base/pass_time.h"
+#include "base/time/pass_time.h"
 #include "fault/fault_table.h"
 #include "model/observation.h"
 #include "stack/o2cb_script.h"

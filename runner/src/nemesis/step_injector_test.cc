@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/strings.h"
+#include "base/text/strings.h"
 #include "fault/fault_check.h"
 
 namespace o2lab {

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <cstdio>
 
-#include "base/strings.h"
+#include "base/text/strings.h"
 #include "nemesis/step_injector.h"
 
 namespace o2lab {

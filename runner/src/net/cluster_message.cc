@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "base/strings.h"
+#include "base/text/strings.h"
 #include "net/tcp_segment.h"
 
 namespace o2lab {

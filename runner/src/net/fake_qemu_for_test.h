@@ -10,7 +10,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "base/paths.h"
+#include "base/files/paths.h"
 #include "net/switch.h"
 
 namespace o2lab {

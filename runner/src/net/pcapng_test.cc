@@ -6,7 +6,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "base/process.h"
+#include "base/process/process.h"
 #include "net/pcapng_for_test.h"
 
 namespace o2lab {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "judge/result.h"
-#include "report/summary_line.h"
+#include "report/text/summary_line.h"
 
 namespace o2lab {
 

@@ -3,7 +3,7 @@
 
 #include <gmock/gmock.h>
 
-#include "base/temporary_dir.h"
+#include "base/files/temporary_dir.h"
 #include "judge/results_for_test.h"
 #include "report/outcome.h"
 #include "report/write.h"

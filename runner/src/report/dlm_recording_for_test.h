@@ -6,11 +6,11 @@
 #include <functional>
 #include <stdexcept>
 
-#include "base/paths.h"
-#include "base/process.h"
-#include "base/temporary_dir.h"
-#include "judge/dlm_wait_audit.h"
-#include "report/run_events.h"
+#include "base/files/paths.h"
+#include "base/files/temporary_dir.h"
+#include "base/process/process.h"
+#include "judge/dlm/dlm_wait_audit.h"
+#include "report/events/run_events.h"
 
 namespace o2lab {
 

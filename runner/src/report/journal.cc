@@ -11,10 +11,10 @@
 
 #include "base/error.h"
 #include "base/input_limits.h"
-#include "base/parse_json.h"
-#include "base/valid_text.h"
-#include "report/clock_offset.h"
-#include "report/run_events.h"
+#include "base/text/parse_json.h"
+#include "base/text/valid_text.h"
+#include "report/events/run_events.h"
+#include "report/merge/clock_offset.h"
 
 namespace o2lab {
 

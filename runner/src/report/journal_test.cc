@@ -8,11 +8,11 @@
 #include <optional>
 
 #include "base/error.h"
-#include "base/paths.h"
-#include "report/clock_offset.h"
+#include "base/files/paths.h"
+#include "report/events/run_events.h"
 #include "report/example_run_for_test.h"
-#include "report/json.h"
-#include "report/run_events.h"
+#include "report/formats/json.h"
+#include "report/merge/clock_offset.h"
 #include "report/write.h"
 
 namespace o2lab {

@@ -9,9 +9,9 @@
 
 #include "judge/setup_failure.h"
 #include "report/conclusion.h"
-#include "report/json.h"
+#include "report/formats/json.h"
 #include "report/request_options.h"
-#include "report/summary_line.h"
+#include "report/text/summary_line.h"
 #include "suite/test_result.h"
 
 namespace o2lab {

@@ -9,7 +9,7 @@
 
 #include "judge/result.h"
 #include "report/journal.h"
-#include "report/legs.h"
+#include "report/merge/legs.h"
 #include "stats/failure_rate.h"
 
 namespace o2lab {

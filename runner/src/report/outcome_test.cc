@@ -5,15 +5,15 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "base/temporary_dir.h"
-#include "report/console_summary.h"
-#include "report/html.h"
-#include "report/json.h"
-#include "report/junit.h"
-#include "report/ktap.h"
-#include "report/merge.h"
+#include "base/files/temporary_dir.h"
+#include "history/stored_runs.h"
+#include "report/formats/console_summary.h"
+#include "report/formats/json.h"
+#include "report/formats/junit.h"
+#include "report/formats/ktap.h"
+#include "report/html/html.h"
+#include "report/merge/merge.h"
 #include "report/request_options.h"
-#include "report/stored_runs.h"
 
 namespace o2lab {
 namespace outcome_test {

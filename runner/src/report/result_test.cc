@@ -6,17 +6,17 @@
 #include <unistd.h>
 
 #include "base/error.h"
-#include "base/valid_text.h"
+#include "base/text/valid_text.h"
 #include "cluster/topology.h"
-#include "commands/nightly/nightly_report.h"
-#include "commands/nightly/nightly_report_html.h"
-#include "commands/nightly/nightly_report_json.h"
-#include "commands/nightly/nightly_report_text.h"
-#include "report/console_summary.h"
+#include "commands/nightly/morning/nightly_report.h"
+#include "commands/nightly/morning/nightly_report_html.h"
+#include "commands/nightly/morning/nightly_report_json.h"
+#include "commands/nightly/morning/nightly_report_text.h"
+#include "history/history.h"
 #include "report/example_run_for_test.h"
-#include "report/history.h"
-#include "report/json.h"
-#include "report/summary_line.h"
+#include "report/formats/console_summary.h"
+#include "report/formats/json.h"
+#include "report/text/summary_line.h"
 #include "report/write.h"
 
 namespace o2lab {

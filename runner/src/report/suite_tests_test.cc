@@ -4,11 +4,11 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "report/console_summary.h"
 #include "report/example_run_for_test.h"
-#include "report/html.h"
-#include "report/junit.h"
-#include "report/ktap.h"
+#include "report/formats/console_summary.h"
+#include "report/formats/junit.h"
+#include "report/formats/ktap.h"
+#include "report/html/html.h"
 #include "suite/test_result.h"
 
 namespace o2lab {

@@ -6,11 +6,11 @@
 
 #include "base/error.h"
 #include "report/conclusion.h"
-#include "report/html.h"
-#include "report/json.h"
-#include "report/junit.h"
-#include "report/ktap.h"
-#include "report/markdown.h"
+#include "report/formats/json.h"
+#include "report/formats/junit.h"
+#include "report/formats/ktap.h"
+#include "report/formats/markdown.h"
+#include "report/html/html.h"
 #include "report/outcome.h"
 
 namespace o2lab {

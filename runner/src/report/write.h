@@ -6,8 +6,8 @@
 
 #include "base/fd.h"
 #include "judge/result.h"
-#include "report/case_events.h"
-#include "report/extras.h"
+#include "report/events/case_events.h"
+#include "report/html/extras.h"
 
 namespace o2lab {
 

@@ -5,9 +5,9 @@
 #include <set>
 
 #include "base/error.h"
-#include "base/pattern.h"
-#include "base/strings.h"
-#include "base/user_text.h"
+#include "base/text/pattern.h"
+#include "base/text/strings.h"
+#include "base/text/user_text.h"
 #include "stack/o2cb_import.h"
 
 namespace o2lab {

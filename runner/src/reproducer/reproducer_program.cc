@@ -7,13 +7,13 @@
 #include <nlohmann/json.hpp>
 
 #include "base/error.h"
-#include "base/parse_json.h"
-#include "base/paths.h"
-#include "base/process.h"
-#include "base/sha256.h"
-#include "base/strings.h"
-#include "base/temporary_dir.h"
-#include "base/valid_text.h"
+#include "base/files/paths.h"
+#include "base/files/sha256.h"
+#include "base/files/temporary_dir.h"
+#include "base/process/process.h"
+#include "base/text/parse_json.h"
+#include "base/text/strings.h"
+#include "base/text/valid_text.h"
 #include "reproducer/reproducer_file.h"
 
 namespace o2lab {

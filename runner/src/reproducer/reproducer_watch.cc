@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 
 #include "base/shell_words.h"
-#include "base/strings.h"
+#include "base/text/strings.h"
 #include "reproducer/reproducer_program.h"
 
 namespace o2lab {

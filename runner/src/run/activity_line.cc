@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "report/terminal_text.h"
+#include "report/formats/terminal_text.h"
 #include "ssh/remote_shell.h"
 
 namespace o2lab {

@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <memory>
 
-#include "base/host_limits.h"
-#include "base/paths.h"
+#include "base/files/paths.h"
+#include "base/process/host_limits.h"
 #include "caseapi/servers.h"
 #include "caseapi/shipped_cases.h"
 #include "caseapi/topology_file.h"

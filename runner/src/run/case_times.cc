@@ -5,14 +5,14 @@
 #include <functional>
 
 #include "base/error.h"
+#include "base/files/paths.h"
 #include "base/once_cache.h"
-#include "base/paths.h"
-#include "base/strings.h"
-#include "base/user_text.h"
+#include "base/text/strings.h"
+#include "base/text/user_text.h"
 #include "bugs/bug.h"
 #include "caseapi/case_stacks.h"
+#include "history/stored_runs.h"
 #include "kernel/custom_kernels.h"
-#include "report/stored_runs.h"
 #include "stats/statistics.h"
 #include "suite/test_result.h"
 #include "vm/kvm_approval.h"

@@ -4,11 +4,11 @@
 #include <gmock/gmock.h>
 
 #include "base/error.h"
-#include "base/temporary_dir.h"
+#include "base/files/temporary_dir.h"
 #include "campaign/fuzz_trials.h"
 #include "caseapi/case_stacks.h"
+#include "history/history.h"
 #include "report/example_run_for_test.h"
-#include "report/history.h"
 #include "worker/lab_context.h"
 
 namespace o2lab::case_times_test {

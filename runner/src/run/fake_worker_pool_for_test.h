@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "base/temporary_dir.h"
+#include "base/files/temporary_dir.h"
 #include "caseapi/case_spec.h"
 #include "judge/results_for_test.h"
 #include "run/worker_pool.h"

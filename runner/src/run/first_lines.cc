@@ -6,10 +6,10 @@
 #include <map>
 
 #include "base/error.h"
-#include "base/valid_text.h"
+#include "base/text/valid_text.h"
 #include "caseapi/case_stacks.h"
-#include "report/setup_text.h"
-#include "report/terminal_text.h"
+#include "report/formats/terminal_text.h"
+#include "report/text/setup_text.h"
 #include "worker/worker.h"
 
 namespace o2lab {

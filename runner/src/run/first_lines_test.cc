@@ -6,10 +6,10 @@
 #include <gtest/gtest.h>
 
 #include "cluster/topology.h"
-#include "report/console_summary.h"
-#include "report/html.h"
-#include "report/junit.h"
-#include "report/ktap.h"
+#include "report/formats/console_summary.h"
+#include "report/formats/junit.h"
+#include "report/formats/ktap.h"
+#include "report/html/html.h"
 
 namespace o2lab {
 namespace first_lines_test {

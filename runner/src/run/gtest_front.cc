@@ -9,8 +9,8 @@
 #include <map>
 #include <memory>
 
-#include "base/valid_text.h"
-#include "judge/headline.h"
+#include "base/text/valid_text.h"
+#include "judge/failure/headline.h"
 
 namespace o2lab {
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "run/kernel_choice.h"
 
-#include "base/strings.h"
+#include "base/text/strings.h"
 #include "caseapi/series_parts.h"
 #include "kernel/kernel_abilities.h"
 #include "kernel/node_builds.h"

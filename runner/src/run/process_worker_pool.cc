@@ -12,12 +12,12 @@
 #include <array>
 #include <cerrno>
 
-#include "base/child.h"
-#include "base/cpu_time.h"
-#include "base/process.h"
+#include "base/process/child.h"
+#include "base/process/cpu_time.h"
+#include "base/process/process.h"
 #include "caseapi/case_spec.h"
 #include "caseapi/servers.h"
-#include "report/terminal_text.h"
+#include "report/formats/terminal_text.h"
 #include "report/write.h"
 #include "worker/json_lines.h"
 

@@ -8,7 +8,7 @@
 
 #include <deque>
 
-#include "base/temporary_dir.h"
+#include "base/files/temporary_dir.h"
 #include "caseapi/case_spec.h"
 #include "report/outcome.h"
 #include "worker/json_lines.h"

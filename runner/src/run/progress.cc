@@ -5,8 +5,8 @@
 
 #include <algorithm>
 
-#include "report/terminal_text.h"
-#include "report/text.h"
+#include "report/formats/terminal_text.h"
+#include "report/text/text.h"
 
 namespace o2lab {
 namespace {

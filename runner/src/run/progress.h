@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "judge/result.h"
-#include "report/terminal_text.h"
+#include "report/formats/terminal_text.h"
 
 namespace o2lab {
 

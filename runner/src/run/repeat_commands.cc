@@ -8,9 +8,9 @@
 #include <map>
 #include <set>
 
-#include "base/option_words.h"
 #include "base/shell_words.h"
-#include "base/strings.h"
+#include "base/text/option_words.h"
+#include "base/text/strings.h"
 #include "caseapi/case_stacks.h"
 
 namespace o2lab {

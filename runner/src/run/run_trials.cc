@@ -3,14 +3,14 @@
 
 #include <fmt/format.h>
 
+#include "history/stored_runs.h"
 #include "report/conclusion.h"
-#include "report/console_summary.h"
+#include "report/events/run_events.h"
+#include "report/formats/console_summary.h"
+#include "report/formats/terminal_text.h"
 #include "report/outcome.h"
-#include "report/run_caveats.h"
-#include "report/run_events.h"
-#include "report/stored_runs.h"
-#include "report/terminal_text.h"
-#include "report/unchecked_text.h"
+#include "report/text/run_caveats.h"
+#include "report/text/unchecked_text.h"
 #include "report/write.h"
 #include "run/case_times.h"
 #include "run/first_lines.h"

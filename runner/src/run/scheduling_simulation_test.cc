@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "base/paths.h"
-#include "base/strings.h"
+#include "base/files/paths.h"
+#include "base/text/strings.h"
 #include "run/admission.h"
 #include "run/case_times.h"
 #include "run/rounds.h"

@@ -8,9 +8,9 @@
 #include <string>
 #include <utility>
 
-#include "base/valid_text.h"
+#include "base/text/valid_text.h"
 #include "judge/result.h"
-#include "report/terminal_text.h"
+#include "report/formats/terminal_text.h"
 
 namespace o2lab {
 

@@ -3,8 +3,8 @@
 
 #include <fmt/format.h>
 
+#include "report/formats/terminal_text.h"
 #include "report/outcome.h"
-#include "report/terminal_text.h"
 #include "report/write.h"
 
 namespace o2lab {

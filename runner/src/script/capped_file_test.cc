@@ -6,7 +6,7 @@
 
 #include <fstream>
 
-#include "base/temporary_dir.h"
+#include "base/files/temporary_dir.h"
 
 namespace o2lab {
 namespace capped_file_test {

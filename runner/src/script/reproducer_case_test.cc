@@ -4,9 +4,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "base/process.h"
+#include "base/files/temporary_dir.h"
+#include "base/process/process.h"
 #include "base/refusal_for_test.h"
-#include "base/temporary_dir.h"
 #include "reproducer/reproducer_file.h"
 #include "reproducer/reproducer_needs.h"
 #include "reproducer/reproducer_program.h"

@@ -4,10 +4,10 @@
 #include <algorithm>
 #include <deque>
 
-#include "base/strings.h"
+#include "base/text/strings.h"
+#include "base/text/user_text.h"
+#include "base/text/valid_text.h"
 #include "base/timeout_error.h"
-#include "base/user_text.h"
-#include "base/valid_text.h"
 #include "bash/missing_programs.h"
 #include "caseapi/lab.h"
 #include "judge/clock_lag.h"

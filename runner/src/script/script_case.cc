@@ -5,10 +5,10 @@
 #include <set>
 
 #include "base/error.h"
-#include "base/installed.h"
-#include "base/paths.h"
-#include "base/strings.h"
-#include "base/user_text.h"
+#include "base/files/installed.h"
+#include "base/files/paths.h"
+#include "base/text/strings.h"
+#include "base/text/user_text.h"
 #include "bash/script_files.h"
 #include "caseapi/case_stacks.h"
 #include "caseapi/case_storage.h"

@@ -5,8 +5,8 @@
 #include <array>
 #include <charconv>
 
-#include "base/strings.h"
-#include "base/valid_text.h"
+#include "base/text/strings.h"
+#include "base/text/valid_text.h"
 #include "bash/script_files.h"
 #include "script/script_failure.h"
 

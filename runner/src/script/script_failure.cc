@@ -8,8 +8,8 @@
 #include <sstream>
 
 #include "base/shell_words.h"
-#include "base/strings.h"
-#include "base/valid_text.h"
+#include "base/text/strings.h"
+#include "base/text/valid_text.h"
 #include "bash/missing_programs.h"
 
 namespace o2lab {

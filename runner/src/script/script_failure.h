@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/process.h"
+#include "base/process/process.h"
 #include "bash/script_syntax.h"
 #include "judge/result.h"
 #include "script/script_notes.h"

@@ -5,9 +5,9 @@
 #include <optional>
 
 #include "base/error.h"
-#include "base/nearest_name.h"
-#include "base/pattern.h"
-#include "base/strings.h"
+#include "base/text/nearest_name.h"
+#include "base/text/pattern.h"
+#include "base/text/strings.h"
 #include "caseapi/settings.h"
 #include "reproducer/reproducer_file.h"
 #include "script/script_failure.h"

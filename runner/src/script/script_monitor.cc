@@ -8,7 +8,7 @@
 
 #include "base/error.h"
 #include "base/event_types.h"
-#include "base/strings.h"
+#include "base/text/strings.h"
 
 namespace o2lab {
 

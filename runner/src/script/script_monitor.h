@@ -10,9 +10,9 @@
 #include <map>
 #include <optional>
 
-#include "base/clock_deadline.h"
 #include "base/event_log.h"
-#include "base/lab_clock.h"
+#include "base/time/clock_deadline.h"
+#include "base/time/lab_clock.h"
 #include "worker/json_lines.h"
 
 namespace o2lab {

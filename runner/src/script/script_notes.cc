@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <charconv>
 
-#include "base/strings.h"
-#include "base/valid_text.h"
+#include "base/text/strings.h"
+#include "base/text/valid_text.h"
 #include "bash/missing_programs.h"
 #include "worker/node_exec.h"
 

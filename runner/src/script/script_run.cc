@@ -6,11 +6,11 @@
 
 #include <charconv>
 
-#include "base/paths.h"
-#include "base/pattern.h"
-#include "base/strings.h"
-#include "base/user_text.h"
-#include "base/valid_text.h"
+#include "base/files/paths.h"
+#include "base/text/pattern.h"
+#include "base/text/strings.h"
+#include "base/text/user_text.h"
+#include "base/text/valid_text.h"
 #include "worker/node_exec.h"
 #include "worker/script_link.h"
 

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "base/process.h"
-#include "base/temporary_dir.h"
+#include "base/files/temporary_dir.h"
+#include "base/process/process.h"
 #include "script/capped_file.h"
 #include "script/script_errors.h"
 #include "script/script_failure.h"

@@ -6,10 +6,10 @@
 #include <fstream>
 
 #include "base/error.h"
-#include "base/paths.h"
-#include "base/pattern.h"
-#include "base/process.h"
-#include "base/valid_text.h"
+#include "base/files/paths.h"
+#include "base/process/process.h"
+#include "base/text/pattern.h"
+#include "base/text/valid_text.h"
 #include "caseapi/topology_file.h"
 #include "script/script_case.h"
 #include "script/suite_nodes.h"

@@ -4,8 +4,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "base/files/temporary_dir.h"
 #include "base/refusal_for_test.h"
-#include "base/temporary_dir.h"
 #include "caseapi/topology_file.h"
 #include "script/suite_nodes.h"
 #include "suite/suite_image.h"

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "script/suite_nodes.h"
 
-#include "base/archive.h"
 #include "base/error.h"
-#include "base/temporary_dir.h"
+#include "base/files/archive.h"
+#include "base/files/temporary_dir.h"
 #include "stack/o2cb_script.h"
 
 namespace o2lab {

@@ -5,10 +5,10 @@
 
 #include <algorithm>
 
-#include "base/nearest_name.h"
-#include "base/pattern.h"
-#include "base/strings.h"
-#include "base/user_text.h"
+#include "base/text/nearest_name.h"
+#include "base/text/pattern.h"
+#include "base/text/strings.h"
+#include "base/text/user_text.h"
 #include "caseapi/settings.h"
 
 namespace o2lab {

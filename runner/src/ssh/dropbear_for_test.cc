@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
-#include "base/paths.h"
+#include "base/files/paths.h"
 
 namespace o2lab {
 

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "base/process.h"
+#include "base/process/process.h"
 #include "ssh/keys.h"
 #include "ssh/session.h"
 

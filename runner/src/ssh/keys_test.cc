@@ -6,8 +6,8 @@
 #include <libssh/libssh.h>
 #include <sys/stat.h>
 
-#include "base/paths.h"
-#include "base/process.h"
+#include "base/files/paths.h"
+#include "base/process/process.h"
 
 namespace o2lab {
 namespace keys_test {

@@ -5,8 +5,8 @@
 
 #include <cerrno>
 
-#include "base/lab_clock.h"
-#include "base/signals.h"
+#include "base/process/signals.h"
+#include "base/time/lab_clock.h"
 #include "ssh/key_ptr.h"
 
 namespace o2lab {

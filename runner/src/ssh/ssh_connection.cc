@@ -2,8 +2,8 @@
 #include "ssh/ssh_connection.h"
 
 #include "base/error.h"
-#include "base/lab_clock.h"
-#include "base/timed_wait.h"
+#include "base/time/lab_clock.h"
+#include "base/time/timed_wait.h"
 #include "base/timeout_error.h"
 #include "ssh/channel.h"
 #include "ssh/ssh_process.h"

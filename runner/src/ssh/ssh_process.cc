@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "base/error.h"
-#include "base/lab_clock.h"
-#include "base/timed_wait.h"
+#include "base/time/lab_clock.h"
+#include "base/time/timed_wait.h"
 #include "base/timeout_error.h"
 #include "ssh/output_tail.h"
 

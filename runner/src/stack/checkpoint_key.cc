@@ -5,11 +5,11 @@
 
 #include <array>
 
-#include "base/archive.h"
 #include "base/error.h"
-#include "base/paths.h"
-#include "base/sha256.h"
-#include "base/valid_text.h"
+#include "base/files/archive.h"
+#include "base/files/paths.h"
+#include "base/files/sha256.h"
+#include "base/text/valid_text.h"
 #include "cluster/suite_disk.h"
 #include "cluster/volume_disks.h"
 #include "stack/stack.h"

@@ -7,8 +7,8 @@
 #include <map>
 
 #include "base/error.h"
-#include "base/strings.h"
-#include "base/valid_text.h"
+#include "base/text/strings.h"
+#include "base/text/valid_text.h"
 #include "cluster/topology.h"
 #include "stack/corosync_options.h"
 #include "stack/o2cb_import.h"

@@ -6,9 +6,9 @@
 #include <algorithm>
 #include <sstream>
 
-#include "base/installed.h"
-#include "base/strings.h"
-#include "base/toml_reader.h"
+#include "base/files/installed.h"
+#include "base/text/strings.h"
+#include "base/text/toml_reader.h"
 #include "cluster/volume_disks.h"
 #include "kernel/kernel_abilities.h"
 #include "kernel/kernel_builder.h"

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "base/error.h"
-#include "base/temporary_dir.h"
+#include "base/files/temporary_dir.h"
 #include "caseapi/topology_file.h"
 #include "stack/stack.h"
 

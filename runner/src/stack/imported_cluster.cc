@@ -4,8 +4,8 @@
 #include <cctype>
 
 #include "base/error.h"
-#include "base/strings.h"
-#include "base/user_text.h"
+#include "base/text/strings.h"
+#include "base/text/user_text.h"
 
 namespace o2lab {
 

@@ -8,7 +8,7 @@
 #include <cstring>
 #include <sstream>
 
-#include "base/strings.h"
+#include "base/text/strings.h"
 #include "stack/o2cb_files.h"
 #include "stack/o2cb_script.h"
 

@@ -6,8 +6,8 @@
 #include <set>
 
 #include "base/error.h"
-#include "base/strings.h"
-#include "base/valid_text.h"
+#include "base/text/strings.h"
+#include "base/text/valid_text.h"
 
 namespace o2lab {
 

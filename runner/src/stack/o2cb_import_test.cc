@@ -3,8 +3,8 @@
 
 #include <gmock/gmock.h>
 
+#include "base/files/temporary_dir.h"
 #include "base/refusal_for_test.h"
-#include "base/temporary_dir.h"
 #include "caseapi/case_stacks.h"
 #include "caseapi/settings.h"
 #include "caseapi/topology_file.h"

@@ -9,7 +9,7 @@
 #include "base/case_skipped.h"
 #include "base/error.h"
 #include "base/shell_words.h"
-#include "base/strings.h"
+#include "base/text/strings.h"
 #include "kernel/kernel_abilities.h"
 #include "stack/config_calls.h"
 

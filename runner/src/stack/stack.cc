@@ -6,7 +6,7 @@
 #include <algorithm>
 
 #include "base/error.h"
-#include "base/strings.h"
+#include "base/text/strings.h"
 #include "cluster/suite_disk.h"
 #include "cluster/volume_disks.h"
 #include "stack/file_systems.h"

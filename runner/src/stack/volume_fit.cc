@@ -5,9 +5,9 @@
 #include <cctype>
 
 #include "base/error.h"
-#include "base/paths.h"
-#include "base/toml_reader.h"
-#include "base/valid_text.h"
+#include "base/files/paths.h"
+#include "base/text/toml_reader.h"
+#include "base/text/valid_text.h"
 #include "cluster/volume_disks.h"
 #include "stack/mkfs_command.h"
 #include "stack/o2cb_files.h"

@@ -6,9 +6,9 @@
 
 #include <nlohmann/json.hpp>
 
-#include "report/json.h"
+#include "report/formats/json.h"
 #include "report/outcome.h"
-#include "report/repetitions.h"
+#include "report/text/repetitions.h"
 
 namespace o2lab {
 namespace failure_rate_test {

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
-#include "base/count_text.h"
+#include "base/text/count_text.h"
 #include "stats/base_comparison.h"
 
 namespace o2lab {

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "judge/finding_id.h"
+#include "judge/failure/finding_id.h"
 #include "stats/kernel_comparison.h"
 
 namespace o2lab {

@@ -8,7 +8,7 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
-#include "base/installed.h"
+#include "base/files/installed.h"
 
 namespace o2lab {
 

@@ -4,9 +4,9 @@
 #include <algorithm>
 
 #include "base/error.h"
-#include "base/paths.h"
-#include "base/strings.h"
-#include "base/valid_text.h"
+#include "base/files/paths.h"
+#include "base/text/strings.h"
+#include "base/text/valid_text.h"
 
 namespace o2lab {
 

@@ -5,8 +5,8 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
-#include "base/strings.h"
-#include "base/temporary_dir.h"
+#include "base/files/temporary_dir.h"
+#include "base/text/strings.h"
 #include "stats/new_findings.h"
 
 namespace o2lab::moved_finding_test {

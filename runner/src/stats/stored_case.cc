@@ -4,10 +4,10 @@
 #include <algorithm>
 #include <set>
 
-#include "base/installed.h"
-#include "base/valid_text.h"
+#include "base/files/installed.h"
+#include "base/text/valid_text.h"
 #include "console/kernel_report.h"
-#include "judge/audits.h"
+#include "judge/audits/audit_table.h"
 #include "kernel/kernel_ref.h"
 #include "stats/moved_finding.h"
 

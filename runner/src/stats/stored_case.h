@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "judge/cost_metrics.h"
-#include "judge/failure_signature.h"
-#include "judge/finding_id.h"
+#include "judge/failure/failure_signature.h"
+#include "judge/failure/finding_id.h"
 #include "judge/result.h"
 
 namespace o2lab {

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/strings.h"
+#include "base/text/strings.h"
 
 namespace o2lab {
 namespace unrepeated_failures_test {

@@ -9,8 +9,8 @@
 #include <optional>
 
 #include "base/shell_words.h"
-#include "base/strings.h"
-#include "base/user_text.h"
+#include "base/text/strings.h"
+#include "base/text/user_text.h"
 
 namespace o2lab {
 

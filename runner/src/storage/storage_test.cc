@@ -6,7 +6,7 @@
 
 #include <fstream>
 
-#include "base/paths.h"
+#include "base/files/paths.h"
 #include "storage/volume_devices.h"
 #include "storage/volume_image.h"
 

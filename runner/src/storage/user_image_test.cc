@@ -3,10 +3,10 @@
 
 #include <gmock/gmock.h>
 
-#include "base/process.h"
+#include "base/files/temporary_dir.h"
+#include "base/process/process.h"
 #include "base/refusal_for_test.h"
-#include "base/temporary_dir.h"
-#include "judge/image_baseline.h"
+#include "judge/volume/image_baseline.h"
 
 namespace o2lab {
 namespace user_image_test {

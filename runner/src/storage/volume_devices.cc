@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "base/strings.h"
+#include "base/text/strings.h"
 
 namespace o2lab {
 

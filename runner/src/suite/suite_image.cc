@@ -5,13 +5,13 @@
 #include <array>
 #include <sstream>
 
-#include "base/archive.h"
 #include "base/error.h"
-#include "base/paths.h"
-#include "base/process.h"
-#include "base/toml_reader.h"
-#include "base/user_text.h"
-#include "base/valid_text.h"
+#include "base/files/archive.h"
+#include "base/files/paths.h"
+#include "base/process/process.h"
+#include "base/text/toml_reader.h"
+#include "base/text/user_text.h"
+#include "base/text/valid_text.h"
 
 namespace o2lab {
 

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "base/temporary_dir.h"
+#include "base/files/temporary_dir.h"
 #include "cluster/topology.h"
 
 namespace o2lab {

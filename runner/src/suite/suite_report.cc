@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <functional>
 
-#include "base/strings.h"
-#include "base/user_text.h"
+#include "base/text/strings.h"
+#include "base/text/user_text.h"
 #include "suite/junit_report.h"
 #include "suite/prove_report.h"
 #include "suite/tap_report.h"

@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "base/temporary_dir.h"
+#include "base/files/temporary_dir.h"
 
 namespace o2lab {
 namespace suite_report_test {

@@ -8,8 +8,8 @@
 #include <optional>
 #include <utility>
 
-#include "base/strings.h"
-#include "base/valid_text.h"
+#include "base/text/strings.h"
+#include "base/text/valid_text.h"
 
 namespace o2lab {
 

@@ -8,8 +8,8 @@
 #include <nlohmann/json.hpp>
 
 #include "base/error.h"
-#include "base/parse_json.h"
-#include "base/valid_text.h"
+#include "base/text/parse_json.h"
+#include "base/text/valid_text.h"
 #include "judge/excuse.h"
 
 namespace o2lab {

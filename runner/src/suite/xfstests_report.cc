@@ -7,7 +7,7 @@
 #include <map>
 #include <sstream>
 
-#include "base/strings.h"
+#include "base/text/strings.h"
 
 namespace o2lab {
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The scenarios in which work on shared locks meets one event of a cluster's life. Undisturbed, the event
 // runs between two rounds of work. A hold or a park makes its step overlap with all later ones.
-#include "judge/rejoin_audit.h"
+#include "judge/audits/rejoin_audit.h"
 #include "stack/o2cb_script.h"
 #include "sweep/scenarios.h"
 #include "sweep/shared_work.h"

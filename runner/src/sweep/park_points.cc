@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "base/pattern.h"
+#include "base/text/pattern.h"
 #include "sweep/sweep_points.h"
 
 namespace o2lab {

@@ -2,10 +2,10 @@
 // The checks with which ScenarioCluster ends every scenario.
 #include <algorithm>
 
-#include "base/pass_time.h"
+#include "base/time/pass_time.h"
 #include "bugs/kernel_bugs.h"
 #include "caseapi/trigger_engine.h"
-#include "judge/lock_audit.h"
+#include "judge/locks/lock_audit.h"
 #include "sweep/scenario_cluster.h"
 
 namespace o2lab {

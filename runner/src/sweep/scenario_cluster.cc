@@ -3,11 +3,11 @@
 
 #include <algorithm>
 
-#include "base/lab_clock.h"
-#include "base/strings.h"
+#include "base/text/strings.h"
+#include "base/time/lab_clock.h"
 #include "caseapi/recovery_master.h"
 #include "caseapi/trigger_engine.h"
-#include "judge/rejoin_audit.h"
+#include "judge/audits/rejoin_audit.h"
 
 namespace o2lab {
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The steps of ScenarioCluster that go on while a hold or a park blocks an earlier one.
-#include "base/strings.h"
+#include "base/text/strings.h"
 #include "caseapi/trigger_engine.h"
 #include "sweep/scenario_cluster.h"
 

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "base/lab_clock.h"
+#include "base/time/lab_clock.h"
 #include "bugs/kernel_bugs.h"
 #include "caseapi/trigger_engine.h"
 

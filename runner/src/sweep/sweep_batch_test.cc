@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "base/parse_json.h"
+#include "base/text/parse_json.h"
 #include "report/conclusion.h"
 #include "run/fake_worker_pool_for_test.h"
 #include "sweep/point_order.h"

@@ -3,17 +3,17 @@
 
 #include <algorithm>
 
-#include "base/pattern.h"
-#include "base/strings.h"
-#include "base/user_text.h"
+#include "base/text/pattern.h"
+#include "base/text/strings.h"
+#include "base/text/user_text.h"
 #include "bash/script_files.h"
 #include "campaign/bug_folder.h"
 #include "caseapi/case_stacks.h"
 #include "caseapi/task_parks.h"
 #include "cluster/requirements_text.h"
 #include "fuzz/known_bugs.h"
-#include "judge/finding_id.h"
-#include "judge/headline.h"
+#include "judge/failure/finding_id.h"
+#include "judge/failure/headline.h"
 #include "kernel/sleep_module.h"
 
 namespace o2lab {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "sweep/sweep_of_changes.h"
 
-#include "base/count_text.h"
+#include "base/text/count_text.h"
 
 namespace o2lab {
 

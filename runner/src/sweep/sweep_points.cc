@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "base/pattern.h"
+#include "base/text/pattern.h"
 
 namespace o2lab {
 

@@ -5,9 +5,9 @@
 
 #include <algorithm>
 
-#include "base/count_text.h"
-#include "base/strings.h"
-#include "report/text.h"
+#include "base/text/count_text.h"
+#include "base/text/strings.h"
+#include "report/text/text.h"
 
 namespace o2lab {
 

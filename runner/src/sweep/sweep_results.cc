@@ -2,12 +2,12 @@
 // The part of SweepStrategy that turns the results of trials into points, outcomes and findings.
 #include <algorithm>
 
-#include "base/strings.h"
+#include "base/text/strings.h"
 #include "judge/excuse.h"
-#include "judge/finding_id.h"
-#include "judge/headline.h"
-#include "report/message_chart.h"
-#include "report/terminal_text.h"
+#include "judge/failure/finding_id.h"
+#include "judge/failure/headline.h"
+#include "report/formats/terminal_text.h"
+#include "report/html/message_chart.h"
 #include "sweep/scenarios.h"
 #include "sweep/sweep_finding.h"
 #include "sweep/sweep_strategy.h"

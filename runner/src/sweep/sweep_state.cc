@@ -4,9 +4,9 @@
 #include <algorithm>
 
 #include "base/error.h"
-#include "base/parse_json.h"
-#include "base/pattern.h"
-#include "base/valid_text.h"
+#include "base/text/parse_json.h"
+#include "base/text/pattern.h"
+#include "base/text/valid_text.h"
 #include "sweep/point_order.h"
 
 namespace o2lab {

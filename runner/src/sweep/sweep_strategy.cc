@@ -3,14 +3,14 @@
 
 #include <algorithm>
 
-#include "base/installed.h"
-#include "base/parse_json.h"
+#include "base/files/installed.h"
 #include "base/shell_words.h"
-#include "base/strings.h"
-#include "base/valid_text.h"
+#include "base/text/parse_json.h"
+#include "base/text/strings.h"
+#include "base/text/valid_text.h"
 #include "caseapi/case_stacks.h"
-#include "report/terminal_text.h"
-#include "report/text.h"
+#include "report/formats/terminal_text.h"
+#include "report/text/text.h"
 #include "run/first_lines.h"
 #include "run/worker_pool.h"
 #include "sweep/point_order.h"

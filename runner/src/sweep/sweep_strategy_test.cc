@@ -3,8 +3,8 @@
 
 #include <gtest/gtest.h>
 
-#include "base/parse_json.h"
-#include "base/pattern.h"
+#include "base/text/parse_json.h"
+#include "base/text/pattern.h"
 #include "report/conclusion.h"
 #include "run/fake_worker_pool_for_test.h"
 #include "sweep/sweep_finding.h"

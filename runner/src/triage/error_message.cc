@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "base/strings.h"
+#include "base/text/strings.h"
 #include "triage/log_line.h"
 #include "triage/phrase_set.h"
 

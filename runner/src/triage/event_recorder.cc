@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <cmath>
 
-#include "base/strings.h"
+#include "base/text/strings.h"
 #include "triage/log_time.h"
 #include "triage/message_rules.h"
 

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <cctype>
 
-#include "base/strings.h"
+#include "base/text/strings.h"
 #include "console/report_rules.h"
 
 namespace o2lab {

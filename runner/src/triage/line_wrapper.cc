@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
-#include "base/parse_json.h"
-#include "base/strings.h"
+#include "base/text/parse_json.h"
+#include "base/text/strings.h"
 
 namespace o2lab {
 

@@ -10,8 +10,8 @@
 
 #include "base/error.h"
 #include "base/line_splitter.h"
-#include "base/user_text.h"
-#include "base/valid_text.h"
+#include "base/text/user_text.h"
+#include "base/text/valid_text.h"
 
 namespace o2lab {
 

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <cctype>
 
-#include "base/strings.h"
+#include "base/text/strings.h"
 #include "console/console_line.h"
 #include "triage/kernel_message.h"
 #include "triage/line_wrapper.h"

@@ -5,7 +5,7 @@
 #include <chrono>
 #include <cmath>
 
-#include "base/strings.h"
+#include "base/text/strings.h"
 
 namespace o2lab {
 

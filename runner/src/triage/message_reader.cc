@@ -5,7 +5,7 @@
 
 #include <utility>
 
-#include "base/strings.h"
+#include "base/text/strings.h"
 #include "incident/recovery_message.h"
 #include "triage/message_rules.h"
 #include "triage/phrase_set.h"

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <cctype>
 
-#include "base/valid_text.h"
+#include "base/text/valid_text.h"
 #include "console/report_frames.h"
 #include "console/report_rules.h"
 #include "triage/error_message.h"

@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "base/strings.h"
+#include "base/text/strings.h"
 
 namespace o2lab {
 namespace {

@@ -11,14 +11,14 @@
 #include <fstream>
 
 #include "base/error.h"
-#include "base/installed.h"
-#include "base/parse_json.h"
-#include "base/paths.h"
-#include "base/process.h"
-#include "base/real_date.h"
-#include "base/sha256.h"
-#include "base/strings.h"
-#include "base/valid_text.h"
+#include "base/files/installed.h"
+#include "base/files/paths.h"
+#include "base/files/sha256.h"
+#include "base/process/process.h"
+#include "base/text/parse_json.h"
+#include "base/text/strings.h"
+#include "base/text/valid_text.h"
+#include "base/time/real_date.h"
 
 namespace o2lab {
 

@@ -4,8 +4,8 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
-#include "base/strings.h"
-#include "base/temporary_dir.h"
+#include "base/files/temporary_dir.h"
+#include "base/text/strings.h"
 
 namespace o2lab {
 namespace kvm_approval_test {

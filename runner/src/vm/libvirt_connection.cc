@@ -11,8 +11,8 @@
 #include <mutex>
 #include <pugixml.hpp>
 
-#include "base/private_variable.h"
-#include "base/strings.h"
+#include "base/process/private_variable.h"
+#include "base/text/strings.h"
 
 namespace o2lab {
 

@@ -18,13 +18,13 @@
 #include <cstring>
 #include <list>
 
-#include "base/cpu_time.h"
-#include "base/host_limits.h"
-#include "base/lab_clock.h"
-#include "base/paths.h"
-#include "base/process.h"
-#include "base/signals.h"
-#include "base/strings.h"
+#include "base/files/paths.h"
+#include "base/process/cpu_time.h"
+#include "base/process/host_limits.h"
+#include "base/process/process.h"
+#include "base/process/signals.h"
+#include "base/text/strings.h"
+#include "base/time/lab_clock.h"
 #include "vm/clock_library.h"
 #include "vm/disk_resize.h"
 #include "vm/domain_xml.h"

@@ -22,10 +22,10 @@
 #include <thread>
 
 #include "base/error.h"
-#include "base/large_files_dir_for_test.h"
-#include "base/paths.h"
-#include "base/process.h"
-#include "base/supervisor.h"
+#include "base/files/large_files_dir_for_test.h"
+#include "base/files/paths.h"
+#include "base/process/process.h"
+#include "base/process/supervisor.h"
 #include "vm/libvirt_connection.h"
 #include "vm/tiny_kernel_for_test.h"
 

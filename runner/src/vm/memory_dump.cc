@@ -9,7 +9,7 @@
 #include <set>
 
 #include "base/error.h"
-#include "base/timed_wait.h"
+#include "base/time/timed_wait.h"
 #include "base/wait.h"
 
 namespace o2lab {

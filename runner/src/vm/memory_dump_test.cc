@@ -6,7 +6,7 @@
 
 #include <atomic>
 
-#include "base/temporary_dir.h"
+#include "base/files/temporary_dir.h"
 #include "base/wait.h"
 #include "vm/fake_hypervisor_for_test.h"
 

@@ -6,7 +6,7 @@
 #include <memory>
 #include <string>
 
-#include "base/lab_clock.h"
+#include "base/time/lab_clock.h"
 #include "vm/node_spec.h"
 
 namespace o2lab {

@@ -14,12 +14,12 @@
 #include <optional>
 #include <thread>
 
-#include "base/clock_page.h"
 #include "base/error.h"
 #include "base/fd.h"
-#include "base/lab_clock_for_test.h"
-#include "base/process.h"
-#include "base/temporary_dir.h"
+#include "base/files/temporary_dir.h"
+#include "base/process/process.h"
+#include "base/time/clock_page.h"
+#include "base/time/lab_clock_for_test.h"
 #include "vm/clock_library.h"
 
 namespace o2lab {

@@ -27,7 +27,7 @@ struct Disk {
   uint64_t growable_bytes = 0;  ///< the size of a disk that Domain::grow_disk() can enlarge; otherwise 0
 };
 
-/// Makes a node use the lab clock (base/lab_clock.h) instead of the host's.
+/// Makes a node use the lab clock (base/time/lab_clock.h) instead of the host's.
 struct NodeClock {
   fs::path file;     ///< the shared file with the lab clock's state; if empty, the node uses the host's clock
   fs::path library;  ///< the library that is preloaded into QEMU to make it use the lab clock

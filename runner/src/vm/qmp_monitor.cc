@@ -7,7 +7,7 @@
 #include <memory>
 
 #include "base/error.h"
-#include "base/valid_text.h"
+#include "base/text/valid_text.h"
 #include "vm/libvirt_connection.h"
 
 namespace o2lab {

@@ -5,21 +5,21 @@
 #include <nlohmann/json.hpp>
 
 #include "base/error.h"
-#include "base/strings.h"
-#include "base/valid_text.h"
+#include "base/text/strings.h"
+#include "base/text/valid_text.h"
 #include "caseapi/servers.h"
 #include "cluster/cluster.h"
 #include "disk/disk_log.h"
-#include "judge/case_incidents.h"
-#include "judge/failure_evidence.h"
-#include "judge/headline.h"
+#include "judge/events/case_incidents.h"
+#include "judge/events/node_lines.h"
+#include "judge/events/timeline.h"
+#include "judge/failure/failure_evidence.h"
+#include "judge/failure/headline.h"
 #include "judge/heartbeat_record.h"
-#include "judge/lock_state.h"
-#include "judge/node_lines.h"
-#include "judge/timeline.h"
-#include "report/case_log.h"
-#include "report/json.h"
-#include "report/message_chart.h"
+#include "judge/locks/lock_state.h"
+#include "report/events/case_log.h"
+#include "report/formats/json.h"
+#include "report/html/message_chart.h"
 
 namespace o2lab {
 

@@ -5,7 +5,7 @@
 #include <map>
 #include <mutex>
 
-#include "judge/audits.h"
+#include "judge/audits/audit_table.h"
 #include "judge/clock_lag.h"
 #include "worker/case_bundle.h"
 #include "worker/cluster_source.h"

@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "base/paths.h"
+#include "base/files/paths.h"
 #include "caseapi/lab.h"
 #include "vm/fake_hypervisor_for_test.h"
 #include "worker/checkout_for_test.h"

@@ -3,8 +3,8 @@
 
 #include "base/error.h"
 #include "base/input_limits.h"
-#include "base/parse_json.h"
-#include "base/valid_text.h"
+#include "base/text/parse_json.h"
+#include "base/text/valid_text.h"
 
 namespace o2lab {
 

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "base/archive.h"
 #include "base/fd.h"
+#include "base/files/archive.h"
 
 namespace o2lab {
 

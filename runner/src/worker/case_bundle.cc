@@ -5,8 +5,8 @@
 #include <sys/file.h>
 
 #include "base/error.h"
-#include "base/paths.h"
-#include "base/process.h"
+#include "base/files/paths.h"
+#include "base/process/process.h"
 #include "cluster/volume_disks.h"
 #include "vm/memory_dump.h"
 

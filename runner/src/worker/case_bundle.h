@@ -9,7 +9,7 @@
 
 #include "base/event_log.h"
 #include "base/fd.h"
-#include "base/temporary_dir.h"
+#include "base/files/temporary_dir.h"
 #include "bugs/known_bug_policy.h"
 #include "cluster/cluster.h"
 #include "judge/result.h"

@@ -7,7 +7,7 @@
 #include <set>
 
 #include "base/error.h"
-#include "base/temporary_dir.h"
+#include "base/files/temporary_dir.h"
 
 namespace o2lab {
 namespace case_bundle_test {

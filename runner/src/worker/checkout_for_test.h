@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/temporary_dir.h"
+#include "base/files/temporary_dir.h"
 #include "worker/run_options.h"
 
 namespace o2lab {

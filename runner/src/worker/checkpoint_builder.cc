@@ -4,9 +4,9 @@
 #include <algorithm>
 #include <mutex>
 
-#include "base/count_text.h"
-#include "base/real_date.h"
-#include "base/strings.h"
+#include "base/text/count_text.h"
+#include "base/text/strings.h"
+#include "base/time/real_date.h"
 #include "stack/checkpoint_cleanup.h"
 #include "stack/checkpoint_key.h"
 #include "stack/stack.h"

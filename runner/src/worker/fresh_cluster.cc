@@ -5,10 +5,10 @@
 #include <random>
 #include <set>
 
-#include "base/pass_time.h"
-#include "base/paths.h"
-#include "base/temporary_dir.h"
-#include "base/valid_text.h"
+#include "base/files/paths.h"
+#include "base/files/temporary_dir.h"
+#include "base/text/valid_text.h"
+#include "base/time/pass_time.h"
 #include "kernel/kernel_abilities.h"
 #include "stack/checkpoint_cleanup.h"
 #include "stack/checkpoint_key.h"

@@ -7,7 +7,7 @@
 
 #include <fstream>
 
-#include "base/strings.h"
+#include "base/text/strings.h"
 #include "base/version.h"
 #include "kernel/source_commit.h"
 

@@ -6,7 +6,7 @@
 #include <array>
 #include <cerrno>
 
-#include "base/valid_text.h"
+#include "base/text/valid_text.h"
 
 namespace o2lab {
 

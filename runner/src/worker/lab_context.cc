@@ -5,15 +5,15 @@
 
 #include <random>
 
-#include "base/paths.h"
-#include "base/real_date.h"
-#include "base/strings.h"
+#include "base/files/paths.h"
+#include "base/text/strings.h"
+#include "base/time/real_date.h"
 #include "base/timeout_error.h"
 #include "caseapi/case_stacks.h"
 #include "caseapi/settings.h"
 #include "caseapi/topology_file.h"
 #include "judge/clock_lag.h"
-#include "judge/finding_id.h"
+#include "judge/failure/finding_id.h"
 #include "kernel/custom_kernels.h"
 #include "kernel/kernel_abilities.h"
 #include "stack/mkfs_command.h"

@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "base/clock_stop.h"
 #include "base/event_log.h"
 #include "base/leftovers.h"
+#include "base/time/clock_stop.h"
 #include "base/wait.h"
 #include "caseapi/case_spec.h"
 #include "cluster/cluster.h"

@@ -6,12 +6,12 @@
 
 #include <array>
 
-#include "base/clock_stop.h"
 #include "base/error.h"
-#include "base/installed.h"
-#include "base/lab_clock.h"
-#include "base/strings.h"
-#include "base/valid_text.h"
+#include "base/files/installed.h"
+#include "base/text/strings.h"
+#include "base/text/valid_text.h"
+#include "base/time/clock_stop.h"
+#include "base/time/lab_clock.h"
 #include "fuzz/replay.h"
 #include "worker/json_lines.h"
 #include "worker/script_link.h"

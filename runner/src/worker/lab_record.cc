@@ -6,11 +6,11 @@
 #include <algorithm>
 
 #include "base/error.h"
-#include "base/installed.h"
-#include "base/paths.h"
-#include "base/process.h"
-#include "base/supervisor.h"
-#include "base/valid_text.h"
+#include "base/files/installed.h"
+#include "base/files/paths.h"
+#include "base/process/process.h"
+#include "base/process/supervisor.h"
+#include "base/text/valid_text.h"
 #include "ssh/keys.h"
 
 namespace o2lab {

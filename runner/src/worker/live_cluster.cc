@@ -5,11 +5,11 @@
 
 #include <algorithm>
 
-#include "base/process.h"
-#include "base/real_date.h"
-#include "judge/death.h"
+#include "base/process/process.h"
+#include "base/time/real_date.h"
+#include "judge/fencing/death.h"
 #include "kernel/kernel_ref.h"
-#include "report/setup_text.h"
+#include "report/text/setup_text.h"
 #include "stack/stack.h"
 #include "storage/user_image.h"
 

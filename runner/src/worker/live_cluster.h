@@ -6,7 +6,7 @@
 #include <mutex>
 #include <vector>
 
-#include "judge/sbd_record.h"
+#include "judge/fencing/sbd_record.h"
 #include "stack/o2cb.h"
 #include "worker/lab_context.h"
 #include "worker/lab_record.h"

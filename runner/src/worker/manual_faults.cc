@@ -9,8 +9,8 @@
 #include "base/timeout_error.h"
 #include "caseapi/trigger_engine.h"
 #include "fault/fault_check.h"
-#include "judge/audits.h"
-#include "judge/cause_names.h"
+#include "judge/audits/audit_table.h"
+#include "judge/fencing/cause_names.h"
 #include "nemesis/fault_sequence.h"
 #include "stack/stack.h"
 

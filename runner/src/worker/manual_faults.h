@@ -5,7 +5,7 @@
 #include <list>
 #include <mutex>
 
-#include "base/clock_deadline.h"
+#include "base/time/clock_deadline.h"
 #include "caseapi/lab.h"
 #include "caseapi/triggers.h"
 #include "fault/fault_table.h"

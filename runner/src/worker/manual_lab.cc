@@ -3,14 +3,14 @@
 
 #include <algorithm>
 
-#include "base/count_text.h"
-#include "base/installed.h"
+#include "base/files/installed.h"
 #include "base/shell_words.h"
+#include "base/text/count_text.h"
 #include "fault/fault_effect.h"
-#include "judge/timeline.h"
+#include "judge/events/timeline.h"
 #include "report/conclusion.h"
-#include "report/json.h"
-#include "report/run_events.h"
+#include "report/events/run_events.h"
+#include "report/formats/json.h"
 #include "report/write.h"
 #include "worker/artefacts.h"
 

@@ -5,8 +5,8 @@
 #include <string>
 
 #include "base/error.h"
-#include "base/paths.h"
-#include "base/process.h"
+#include "base/files/paths.h"
+#include "base/process/process.h"
 #include "disk/nbdkit_disk_path.h"
 
 namespace o2lab {

@@ -5,8 +5,8 @@
 #include <set>
 
 #include "base/error.h"
-#include "base/strings.h"
-#include "base/user_text.h"
+#include "base/text/strings.h"
+#include "base/text/user_text.h"
 #include "bash/script_syntax.h"
 
 namespace o2lab {

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/temporary_dir.h"
+#include "base/files/temporary_dir.h"
 
 namespace o2lab {
 namespace race_checks_test {

@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/paths.h"
-#include "base/user_text.h"
+#include "base/files/paths.h"
+#include "base/text/user_text.h"
 #include "bugs/kernel_bugs.h"
 #include "bugs/lockdep_reports.h"
 #include "caseapi/shipped_cases.h"

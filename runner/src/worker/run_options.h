@@ -8,7 +8,7 @@
 #include <string>
 
 #include "base/fd.h"
-#include "base/lab_clock.h"
+#include "base/time/lab_clock.h"
 #include "bugs/known_bug_policy.h"
 #include "fault/schedule.h"
 #include "judge/result.h"

@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "base/installed.h"
+#include "base/files/installed.h"
 #include "base/shell_words.h"
 #include "stack/o2cb_files.h"
 

@@ -6,10 +6,10 @@
 #include <optional>
 #include <string>
 
-#include "base/paths.h"
+#include "base/files/paths.h"
 #include "caseapi/case_spec.h"
 #include "fault/schedule.h"
-#include "judge/failure_signature.h"
+#include "judge/failure/failure_signature.h"
 
 namespace o2lab {
 

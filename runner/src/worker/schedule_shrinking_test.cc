@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/installed.h"
+#include "base/files/installed.h"
 
 namespace o2lab {
 namespace smaller_schedule_test {

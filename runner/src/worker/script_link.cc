@@ -8,7 +8,7 @@
 #include <map>
 
 #include "base/error.h"
-#include "base/strings.h"
+#include "base/text/strings.h"
 #include "cluster/node_name.h"
 #include "worker/json_lines.h"
 

@@ -4,7 +4,7 @@
 #include <poll.h>
 #include <sys/socket.h>
 
-#include "base/valid_text.h"
+#include "base/text/valid_text.h"
 #include "worker/session_link.h"
 
 namespace o2lab {

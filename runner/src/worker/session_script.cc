@@ -7,10 +7,10 @@
 #include <set>
 
 #include "base/shell_words.h"
-#include "base/valid_text.h"
+#include "base/text/valid_text.h"
 #include "caseapi/setting_values.h"
 #include "caseapi/topology_file.h"
-#include "judge/case_deaths.h"
+#include "judge/events/case_deaths.h"
 #include "ssh/remote_shell.h"
 #include "stack/o2cb_import.h"
 

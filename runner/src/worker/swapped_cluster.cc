@@ -8,7 +8,7 @@
 #include "bugs/lockdep_reports.h"
 #include "cluster/suite_disk.h"
 #include "cluster/volume_disks.h"
-#include "judge/audit.h"
+#include "judge/audits/audit_checks.h"
 #include "reproducer/reproducer_file.h"
 #include "stack/o2cb_script.h"
 #include "stack/stack.h"

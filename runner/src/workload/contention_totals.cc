@@ -2,7 +2,7 @@
 #include "workload/contention_totals.h"
 
 #include "base/error.h"
-#include "base/strings.h"
+#include "base/text/strings.h"
 
 namespace o2lab {
 

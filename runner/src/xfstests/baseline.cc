@@ -7,8 +7,8 @@
 #include <array>
 
 #include "base/error.h"
-#include "base/strings.h"
-#include "base/valid_text.h"
+#include "base/text/strings.h"
+#include "base/text/valid_text.h"
 #include "judge/case_skip.h"
 #include "report/outcome.h"
 #include "xfstests/test_verdict.h"

@@ -5,9 +5,9 @@
 
 #include <algorithm>
 
-#include "base/strings.h"
-#include "base/user_text.h"
-#include "base/valid_text.h"
+#include "base/text/strings.h"
+#include "base/text/user_text.h"
+#include "base/text/valid_text.h"
 
 namespace o2lab {
 

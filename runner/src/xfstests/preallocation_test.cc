@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "judge/preallocation.h"
+#include "judge/volume/preallocation.h"
 
 #include <gtest/gtest.h>
 

@@ -3,7 +3,7 @@
 
 #include <gmock/gmock.h>
 
-#include "base/paths.h"
+#include "base/files/paths.h"
 #include "bugs/bug.h"
 
 namespace o2lab::shipped_baseline_test {

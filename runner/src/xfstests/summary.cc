@@ -5,9 +5,9 @@
 
 #include <algorithm>
 
-#include "base/count_text.h"
-#include "base/pattern.h"
-#include "base/strings.h"
+#include "base/text/count_text.h"
+#include "base/text/pattern.h"
+#include "base/text/strings.h"
 
 namespace o2lab {
 

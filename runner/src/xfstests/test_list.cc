@@ -5,9 +5,9 @@
 #include <set>
 
 #include "base/error.h"
-#include "base/pattern.h"
-#include "base/sha256.h"
-#include "base/strings.h"
+#include "base/files/sha256.h"
+#include "base/text/pattern.h"
+#include "base/text/strings.h"
 #include "xfstests/exclude_list.h"
 
 namespace o2lab {

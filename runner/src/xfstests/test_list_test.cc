@@ -4,8 +4,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "base/files/temporary_dir.h"
 #include "base/refusal_for_test.h"
-#include "base/temporary_dir.h"
 #include "xfstests/exclude_list.h"
 
 namespace o2lab {

@@ -7,9 +7,9 @@
 #include <map>
 #include <set>
 
-#include "base/sha256.h"
-#include "base/strings.h"
-#include "base/valid_text.h"
+#include "base/files/sha256.h"
+#include "base/text/strings.h"
+#include "base/text/valid_text.h"
 
 namespace o2lab {
 

@@ -3,15 +3,15 @@
 
 #include <algorithm>
 
-#include "base/paths.h"
-#include "base/strings.h"
+#include "base/files/paths.h"
+#include "base/text/strings.h"
 #include "bugs/kernel_bugs.h"
 #include "caseapi/case_stacks.h"
 #include "caseapi/lab.h"
 #include "cluster/suite_disk.h"
-#include "judge/audit.h"
+#include "judge/audits/audit_checks.h"
 #include "judge/case_skip.h"
-#include "judge/preallocation.h"
+#include "judge/volume/preallocation.h"
 #include "xfstests/node_scripts.h"
 #include "xfstests/shipped_baseline.h"
 #include "xfstests/test_verdict.h"

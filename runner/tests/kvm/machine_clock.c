@@ -2,7 +2,7 @@
 // Replaces qemu_clock.c in the library for the QEMU of the emulated KVM host. While that machine computes,
 // its clock shows a sixteenth of its CPU time. It thus appears fast to itself, whatever the real host's load.
 #define _GNU_SOURCE
-#include "base/clock_page.h"
+#include "base/time/clock_page.h"
 
 enum { BUSY_SPEED = O2LAB_CLOCK_HOST_SPEED / 16, AVERAGING_NS = 20000000 };
 

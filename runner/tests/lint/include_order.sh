@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Checks the layers of runner/src. A file may include headers from its own directory and from the directories in earlier lines of
-# this list. Directories in one line do not include each other, so no command includes another. Tests may include any header.
+# this list. Directories in one line do not include each other, so no command includes another. A subfolder belongs to its directory.
+# Tests may include any header.
 set -euo pipefail
 unset CDPATH
 cd "$(dirname "$0")/../../src"
@@ -19,6 +20,7 @@ stats
 bugs
 fuzz nemesis
 report
+history
 worker xfstests
 script
 run
@@ -29,7 +31,7 @@ commands/*
 .'
 
 grep -rnE '^#include "[a-z]+/' --include='*.cc' --include='*.h' --exclude='*_test.cc' . | awk -v order="$order" '
-  function directory_of(path) { return sub("/[^/]*$", "", path) ? path : "." }
+  function directory_of(path) { return match(path, "^(commands/)?[^/]+/") ? substr(path, 1, RLENGTH - 1) : "." }
   function level_of(directory) { return level[directory ~ "^commands/[^/]+$" ? "commands/*" : directory] + 0 }
   BEGIN {
     lines = split(order, line, "\n")

@@ -154,7 +154,7 @@ list_topology_keys() {
 
 list_audits() {
   local name
-  sed -nE 's/^ *\{\.name = ([^,]+),.*/\1/p' runner/src/judge/audits.cc | while read -r name; do
+  sed -nE 's/^ *\{\.name = ([^,]+),.*/\1/p' runner/src/judge/audits/audit_table.cc | while read -r name; do
     if [[ $name == k* ]]; then grep -rhE -A1 "\b$name =" runner/src/judge; else echo "$name"; fi | grep -m1 -oE '"[a-z0-9_]+"' || echo "$name"
   done | tr -d '"'
 }

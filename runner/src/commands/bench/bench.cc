@@ -7,12 +7,12 @@
 #include <optional>
 
 #include "base/error.h"
-#include "base/paths.h"
-#include "base/temporary_dir.h"
-#include "base/valid_text.h"
+#include "base/files/paths.h"
+#include "base/files/temporary_dir.h"
+#include "base/text/valid_text.h"
 #include "caseapi/topology_file.h"
+#include "cli/builds/prepare_run.h"
 #include "cli/command.h"
-#include "cli/prepare_run.h"
 #include "commands/bench/bench_clock.h"
 #include "commands/bench/bench_peers.h"
 #include "commands/bench/bench_recorders.h"
@@ -20,7 +20,7 @@
 #include "commands/bench/bench_rounds.h"
 #include "commands/bench/bench_scale.h"
 #include "kernel/node_builds.h"
-#include "report/json.h"
+#include "report/formats/json.h"
 #include "run/run_trials.h"
 
 namespace o2lab {

@@ -6,9 +6,9 @@
 #include <algorithm>
 
 #include "base/error.h"
-#include "base/installed.h"
-#include "base/process.h"
-#include "base/strings.h"
+#include "base/files/installed.h"
+#include "base/process/process.h"
+#include "base/text/strings.h"
 #include "commands/bench/bench_boot.h"
 #include "commands/bench/peer_cloud.h"
 

@@ -5,8 +5,8 @@
 #include <signal.h>
 
 #include "base/error.h"
-#include "base/strings.h"
-#include "base/temporary_dir.h"
+#include "base/files/temporary_dir.h"
+#include "base/text/strings.h"
 #include "base/wait.h"
 
 namespace o2lab {

@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <optional>
 
-#include "base/cpu_time.h"
 #include "base/error.h"
+#include "base/process/cpu_time.h"
 #include "workload/workload.h"
 
 namespace o2lab {

@@ -7,7 +7,7 @@
 #include <sstream>
 
 #include "base/error.h"
-#include "base/host_limits.h"
+#include "base/process/host_limits.h"
 #include "commands/bench/bench_reset.h"
 
 namespace o2lab {

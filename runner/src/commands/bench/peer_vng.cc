@@ -7,9 +7,9 @@
 #include <cstdlib>
 
 #include "base/error.h"
-#include "base/paths.h"
-#include "base/process.h"
-#include "base/strings.h"
+#include "base/files/paths.h"
+#include "base/process/process.h"
+#include "base/text/strings.h"
 #include "kernel/builds.h"
 
 namespace o2lab {

@@ -6,7 +6,7 @@
 #include <cstdlib>
 
 #include "base/error.h"
-#include "base/temporary_dir.h"
+#include "base/files/temporary_dir.h"
 
 namespace o2lab {
 namespace peer_vng_test {

@@ -2,7 +2,7 @@
 #include "commands/bench/plain_qemu.h"
 
 #include "base/error.h"
-#include "base/strings.h"
+#include "base/text/strings.h"
 
 namespace o2lab {
 

@@ -10,7 +10,7 @@
 
 #include "base/clock.h"
 #include "base/fd.h"
-#include "base/process.h"
+#include "base/process/process.h"
 #include "base/wait.h"
 #include "console/line_source.h"
 #include "console/reader_loop.h"

@@ -3,8 +3,8 @@
 #pragma once
 
 #include "bugs/bug.h"
+#include "cli/cases/selection.h"
 #include "cli/command.h"
-#include "cli/selection.h"
 
 namespace o2lab {
 

@@ -9,9 +9,9 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "base/parse_json.h"
-#include "report/json.h"
-#include "report/terminal_text.h"
+#include "base/text/parse_json.h"
+#include "report/formats/json.h"
+#include "report/formats/terminal_text.h"
 
 namespace o2lab {
 

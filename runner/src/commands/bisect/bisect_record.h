@@ -11,7 +11,7 @@
 #include "base/fd.h"
 #include "bugs/bug.h"
 #include "judge/accel_and_clock.h"
-#include "judge/failure_signature.h"
+#include "judge/failure/failure_signature.h"
 
 namespace o2lab {
 

@@ -3,16 +3,16 @@
 #include <fmt/format.h>
 
 #include "base/error.h"
-#include "base/installed.h"
+#include "base/files/installed.h"
 #include "bugs/bug.h"
-#include "cli/selection.h"
+#include "cli/cases/selection.h"
 #include "commands/bisect/bisect.h"
 #include "commands/bisect/bisect_links.h"
 #include "commands/bisect/bisect_record.h"
 #include "commands/bisect/bisect_step_strategy.h"
 #include "kernel/kernel_builder.h"
 #include "kernel/kernel_ref.h"
-#include "report/terminal_text.h"
+#include "report/formats/terminal_text.h"
 #include "run/run_trials.h"
 #include "worker/preflight.h"
 

@@ -5,13 +5,13 @@
 
 #include <cmath>
 
-#include "base/valid_text.h"
+#include "base/text/valid_text.h"
 #include "commands/bisect/bisect_record.h"
+#include "history/stored_runs.h"
 #include "judge/case_skip.h"
-#include "report/json.h"
-#include "report/stored_runs.h"
-#include "report/terminal_text.h"
-#include "report/text.h"
+#include "report/formats/json.h"
+#include "report/formats/terminal_text.h"
+#include "report/text/text.h"
 #include "run/first_lines.h"
 #include "stats/failure_rate.h"
 

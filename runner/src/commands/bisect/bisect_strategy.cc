@@ -8,9 +8,9 @@
 #include <utility>
 
 #include "base/error.h"
-#include "base/installed.h"
+#include "base/files/installed.h"
 #include "base/shell_words.h"
-#include "report/terminal_text.h"
+#include "report/formats/terminal_text.h"
 #include "run/first_lines.h"
 #include "stats/failure_rate.h"
 

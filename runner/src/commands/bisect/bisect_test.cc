@@ -7,8 +7,8 @@
 #include <nlohmann/json.hpp>
 
 #include "base/error.h"
-#include "base/paths.h"
-#include "base/temporary_dir.h"
+#include "base/files/paths.h"
+#include "base/files/temporary_dir.h"
 #include "commands/bisect/bisect_links.h"
 #include "commands/bisect/bisect_record.h"
 #include "commands/bisect/bisect_steps.h"

@@ -3,8 +3,8 @@
 
 #include <gtest/gtest.h>
 
-#include "base/strings.h"
-#include "judge/fence_interval.h"
+#include "base/text/strings.h"
+#include "judge/fencing/fence_interval.h"
 
 namespace o2lab {
 namespace accel_comparison_test {

@@ -5,10 +5,10 @@
 #include <cstdlib>
 
 #include "base/error.h"
-#include "base/installed.h"
-#include "base/parse_json.h"
-#include "base/process.h"
-#include "base/temporary_dir.h"
+#include "base/files/installed.h"
+#include "base/files/temporary_dir.h"
+#include "base/process/process.h"
+#include "base/text/parse_json.h"
 #include "cli/o2lab_program.h"
 #include "commands/host/accel_comparison.h"
 #include "commands/host/host_check_result.h"

@@ -4,9 +4,9 @@
 #include <fmt/format.h>
 
 #include "base/error.h"
-#include "base/strings.h"
+#include "base/text/strings.h"
+#include "cli/builds/prepare_run.h"
 #include "cli/command.h"
-#include "cli/prepare_run.h"
 #include "cli/with_option.h"
 #include "kernel/kernel_argument.h"
 #include "kernel/kernel_ref.h"

@@ -8,7 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/error.h"
-#include "base/valid_text.h"
+#include "base/text/valid_text.h"
 #include "cli/command.h"
 #include "worker/lab_record.h"
 

@@ -6,9 +6,9 @@
 #include <algorithm>
 #include <set>
 
-#include "base/pass_time.h"
-#include "base/strings.h"
-#include "base/temporary_dir.h"
+#include "base/files/temporary_dir.h"
+#include "base/text/strings.h"
+#include "base/time/pass_time.h"
 #include "kernel/custom_kernels.h"
 #include "worker/manual_lab.h"
 

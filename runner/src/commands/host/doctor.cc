@@ -5,12 +5,12 @@
 #include <unistd.h>
 
 #include "base/error.h"
-#include "base/host_limits.h"
-#include "base/installed.h"
-#include "base/option_words.h"
-#include "base/paths.h"
-#include "base/process.h"
-#include "base/valid_text.h"
+#include "base/files/installed.h"
+#include "base/files/paths.h"
+#include "base/process/host_limits.h"
+#include "base/process/process.h"
+#include "base/text/option_words.h"
+#include "base/text/valid_text.h"
 #include "cli/command.h"
 #include "commands/host/accel_runs.h"
 #include "commands/host/clock_check.h"

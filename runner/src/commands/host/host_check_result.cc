@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "base/installed.h"
+#include "base/files/installed.h"
 
 namespace o2lab {
 

@@ -7,9 +7,9 @@
 #include <map>
 #include <utility>
 
-#include "base/count_text.h"
+#include "base/text/count_text.h"
 #include "help/help_formats.h"
-#include "report/subjects.h"
+#include "report/text/subjects.h"
 
 namespace o2lab {
 

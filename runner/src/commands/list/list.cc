@@ -7,15 +7,15 @@
 #include <nlohmann/json.hpp>
 
 #include "base/error.h"
-#include "base/paths.h"
-#include "base/valid_text.h"
+#include "base/files/paths.h"
+#include "base/text/valid_text.h"
 #include "caseapi/case_spec.h"
-#include "cli/case_names.h"
+#include "cli/cases/case_names.h"
+#include "cli/cases/fix_reproducers.h"
+#include "cli/cases/last_durations.h"
+#include "cli/cases/selection.h"
 #include "cli/cases_option.h"
 #include "cli/command.h"
-#include "cli/fix_reproducers.h"
-#include "cli/last_durations.h"
-#include "cli/selection.h"
 #include "commands/list/case_table.h"
 #include "help/help_formats.h"
 

@@ -7,9 +7,9 @@
 #include <cstdio>
 
 #include "base/error.h"
-#include "base/process.h"
+#include "base/process/process.h"
 #include "cli/command.h"
-#include "report/json.h"
+#include "report/formats/json.h"
 #include "worker/lab_record.h"
 
 namespace o2lab {

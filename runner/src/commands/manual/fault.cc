@@ -4,10 +4,10 @@
 #include <fmt/format.h>
 
 #include "base/error.h"
-#include "base/installed.h"
-#include "base/option_words.h"
+#include "base/files/installed.h"
 #include "base/shell_words.h"
-#include "base/strings.h"
+#include "base/text/option_words.h"
+#include "base/text/strings.h"
 #include "cli/command.h"
 #include "cli/duration_option.h"
 #include "cluster/node_name.h"

@@ -7,10 +7,10 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "base/child.h"
 #include "base/error.h"
-#include "base/installed.h"
-#include "base/process.h"
+#include "base/files/installed.h"
+#include "base/process/child.h"
+#include "base/process/process.h"
 #include "base/shell_words.h"
 #include "cli/command.h"
 #include "commands/manual/lab_state.h"

@@ -4,9 +4,9 @@
 #include <unistd.h>
 
 #include "base/error.h"
-#include "base/installed.h"
-#include "base/process.h"
-#include "base/strings.h"
+#include "base/files/installed.h"
+#include "base/process/process.h"
+#include "base/text/strings.h"
 #include "cli/command.h"
 #include "commands/manual/lab_state.h"
 #include "debug/gdb_script.h"

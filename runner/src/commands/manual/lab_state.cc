@@ -6,13 +6,13 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
-#include "base/clock_stop.h"
 #include "base/error.h"
 #include "base/event_log.h"
-#include "base/installed.h"
+#include "base/files/installed.h"
 #include "base/parallel.h"
-#include "base/process.h"
-#include "base/strings.h"
+#include "base/process/process.h"
+#include "base/text/strings.h"
+#include "base/time/clock_stop.h"
 #include "base/wait.h"
 #include "console/kernel_report.h"
 #include "ssh/ssh_connection.h"

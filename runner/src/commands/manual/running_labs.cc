@@ -6,13 +6,13 @@
 #include <unistd.h>
 
 #include "base/error.h"
-#include "base/every_second.h"
-#include "base/process.h"
-#include "base/signals.h"
+#include "base/process/process.h"
+#include "base/process/signals.h"
+#include "base/time/every_second.h"
 #include "base/wait.h"
 #include "cli/command.h"
 #include "commands/manual/lab_state.h"
-#include "report/json.h"
+#include "report/formats/json.h"
 #include "worker/node_exec.h"
 #include "worker/remote_command.h"
 #include "worker/session_link.h"

@@ -4,7 +4,7 @@
 
 #include "base/error.h"
 #include "base/shell_words.h"
-#include "base/valid_text.h"
+#include "base/text/valid_text.h"
 #include "cli/command.h"
 #include "commands/manual/lab_state.h"
 #include "worker/lab_control.h"

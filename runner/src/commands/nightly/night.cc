@@ -7,14 +7,14 @@
 #include <algorithm>
 
 #include "base/error.h"
-#include "base/installed.h"
-#include "base/parse_json.h"
-#include "base/paths.h"
-#include "base/pattern.h"
-#include "base/strings.h"
-#include "commands/nightly/night_plan.h"
+#include "base/files/installed.h"
+#include "base/files/paths.h"
+#include "base/text/parse_json.h"
+#include "base/text/pattern.h"
+#include "base/text/strings.h"
+#include "commands/nightly/shards/night_plan.h"
 #include "kernel/cache.h"
-#include "report/json.h"
+#include "report/formats/json.h"
 
 namespace o2lab {
 

@@ -7,9 +7,9 @@
 //     NIGHT/CONFIGURATION/shard-N/       the runs and logs of one night
 #pragma once
 
-#include "commands/nightly/night_children.h"
 #include "commands/nightly/night_options.h"
-#include "commands/nightly/night_table.h"
+#include "commands/nightly/schedule/night_children.h"
+#include "commands/nightly/table/night_table.h"
 
 namespace o2lab {
 

@@ -6,7 +6,7 @@
 #include <set>
 
 #include "base/error.h"
-#include "base/strings.h"
+#include "base/text/strings.h"
 #include "cli/command.h"
 #include "cli/duration_option.h"
 #include "cli/with_option.h"

@@ -2,15 +2,15 @@
 // o2lab nightly: starts, continues and reports nights. Make, systemd, Slurm and the CI files all call it.
 #include <algorithm>
 
-#include "base/strings.h"
+#include "base/text/strings.h"
 #include "cli/command.h"
-#include "commands/nightly/kernel_tree.h"
-#include "commands/nightly/night_accelerators.h"
-#include "commands/nightly/night_items.h"
-#include "commands/nightly/night_notifier.h"
-#include "commands/nightly/night_plan.h"
-#include "commands/nightly/night_scheduler.h"
-#include "commands/nightly/night_summary_text.h"
+#include "commands/nightly/investigation/kernel_tree.h"
+#include "commands/nightly/schedule/night_accelerators.h"
+#include "commands/nightly/schedule/night_scheduler.h"
+#include "commands/nightly/shards/night_plan.h"
+#include "commands/nightly/summary/night_notifier.h"
+#include "commands/nightly/summary/night_summary_text.h"
+#include "commands/nightly/table/night_items.h"
 #include "commands/nightly/tested_tree.h"
 #include "kernel/lockdep_build.h"
 #include "run/run_trials.h"

@@ -5,9 +5,9 @@
 
 #include <algorithm>
 
-#include "base/installed.h"
-#include "base/parse_json.h"
-#include "base/strings.h"
+#include "base/files/installed.h"
+#include "base/text/parse_json.h"
+#include "base/text/strings.h"
 #include "kernel/source_commit.h"
 
 namespace o2lab {

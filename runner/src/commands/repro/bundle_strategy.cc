@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "commands/repro/bundle_strategy.h"
 
-#include "report/json.h"
-#include "report/stored_runs.h"
+#include "history/stored_runs.h"
+#include "report/formats/json.h"
 #include "run/first_lines.h"
 
 namespace o2lab {

@@ -4,15 +4,15 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "base/valid_text.h"
+#include "base/text/valid_text.h"
 #include "cli/unpatched_hint.h"
-#include "judge/failure_signature.h"
-#include "judge/headline.h"
-#include "report/json.h"
-#include "report/setup_text.h"
-#include "report/stored_runs.h"
-#include "report/terminal_text.h"
-#include "report/text.h"
+#include "history/stored_runs.h"
+#include "judge/failure/failure_signature.h"
+#include "judge/failure/headline.h"
+#include "report/formats/json.h"
+#include "report/formats/terminal_text.h"
+#include "report/text/setup_text.h"
+#include "report/text/text.h"
 #include "run/first_lines.h"
 
 namespace o2lab {

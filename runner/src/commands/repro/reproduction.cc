@@ -5,11 +5,11 @@
 
 #include <algorithm>
 
-#include "base/strings.h"
-#include "base/valid_text.h"
+#include "base/text/strings.h"
+#include "base/text/valid_text.h"
 #include "bugs/bug_matches.h"
+#include "history/stored_runs.h"
 #include "kernel/kernel_ref.h"
-#include "report/stored_runs.h"
 #include "reproducer/reproducer_file.h"
 
 namespace o2lab {

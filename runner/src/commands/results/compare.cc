@@ -7,13 +7,13 @@
 #include <cmath>
 #include <nlohmann/json.hpp>
 
-#include "base/valid_text.h"
+#include "base/text/valid_text.h"
 #include "cli/bug_rates.h"
 #include "cli/command.h"
-#include "report/history.h"
-#include "report/json.h"
-#include "report/run_events.h"
-#include "report/stored_runs.h"
+#include "history/history.h"
+#include "history/stored_runs.h"
+#include "report/events/run_events.h"
+#include "report/formats/json.h"
 #include "stats/comparison.h"
 
 namespace o2lab {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // o2lab history: prints the stored results and failure rates of cases, and imports run directories into the
 // history database.
-#include "report/history.h"
+#include "history/history.h"
 
 #include <fmt/format.h>
 
@@ -9,13 +9,13 @@
 #include <map>
 
 #include "base/error.h"
-#include "base/installed.h"
-#include "base/valid_text.h"
+#include "base/files/installed.h"
+#include "base/text/valid_text.h"
 #include "cli/cases_option.h"
 #include "cli/command.h"
-#include "report/json.h"
-#include "report/stored_runs.h"
-#include "report/text.h"
+#include "history/stored_runs.h"
+#include "report/formats/json.h"
+#include "report/text/text.h"
 #include "stats/failure_rate.h"
 #include "stats/stored_case.h"
 

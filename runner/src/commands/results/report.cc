@@ -5,7 +5,7 @@
 #include "cli/command.h"
 #include "cli/regenerate_reports.h"
 #include "report/conclusion.h"
-#include "report/console_summary.h"
+#include "report/formats/console_summary.h"
 #include "report/outcome.h"
 
 namespace o2lab {

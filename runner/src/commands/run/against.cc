@@ -3,15 +3,15 @@
 #include <fmt/format.h>
 
 #include "base/error.h"
-#include "base/installed.h"
-#include "cli/case_requirements.h"
+#include "base/files/installed.h"
+#include "cli/builds/case_requirements.h"
+#include "cli/builds/prepare_run.h"
+#include "cli/cases/selection.h"
 #include "cli/gtest_flags.h"
-#include "cli/prepare_run.h"
-#include "cli/selection.h"
 #include "commands/run/against_strategy.h"
 #include "commands/run/run.h"
 #include "kernel/kernel_request.h"
-#include "report/terminal_text.h"
+#include "report/formats/terminal_text.h"
 #include "run/kernel_choice.h"
 #include "run/run_trials.h"
 

@@ -8,11 +8,11 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
-#include "base/count_text.h"
-#include "base/installed.h"
-#include "base/valid_text.h"
-#include "cli/last_durations.h"
-#include "report/terminal_text.h"
+#include "base/files/installed.h"
+#include "base/text/count_text.h"
+#include "base/text/valid_text.h"
+#include "cli/cases/last_durations.h"
+#include "report/formats/terminal_text.h"
 #include "run/admission.h"
 #include "run/first_lines.h"
 #include "script/suite_case.h"

@@ -3,7 +3,7 @@
 
 #include <gmock/gmock.h>
 
-#include "report/json.h"
+#include "report/formats/json.h"
 #include "run/fake_worker_pool_for_test.h"
 
 namespace o2lab::against_strategy_test {

@@ -5,8 +5,8 @@
 #include <map>
 
 #include "base/error.h"
-#include "base/pattern.h"
-#include "base/strings.h"
+#include "base/text/pattern.h"
+#include "base/text/strings.h"
 
 namespace o2lab {
 

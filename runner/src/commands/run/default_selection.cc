@@ -6,18 +6,18 @@
 
 #include <algorithm>
 
-#include "base/count_text.h"
+#include "base/text/count_text.h"
 #include "caseapi/settings.h"
-#include "cli/cases_for_changes.h"
+#include "cli/builds/prepare_run.h"
+#include "cli/cases/cases_for_changes.h"
 #include "cli/gtest_flags.h"
-#include "cli/prepare_run.h"
 #include "cli/setting_options.h"
 #include "commands/run/run_remote.h"
 #include "kernel/build_request.h"
 #include "kernel/changed_files.h"
 #include "kernel/kernel_abilities.h"
 #include "kernel/kernel_request.h"
-#include "report/terminal_text.h"
+#include "report/formats/terminal_text.h"
 
 namespace o2lab {
 

@@ -6,7 +6,7 @@
 
 #include "base/error.h"
 #include "kernel/kernel_name.h"
-#include "report/terminal_text.h"
+#include "report/formats/terminal_text.h"
 #include "storage/storage.h"
 
 namespace o2lab {

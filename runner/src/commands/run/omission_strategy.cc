@@ -5,10 +5,10 @@
 
 #include <algorithm>
 
-#include "base/strings.h"
+#include "base/text/strings.h"
+#include "history/stored_runs.h"
 #include "judge/excuse.h"
-#include "report/stored_runs.h"
-#include "report/terminal_text.h"
+#include "report/formats/terminal_text.h"
 #include "run/worker_pool.h"
 
 namespace o2lab {

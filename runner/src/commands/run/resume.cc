@@ -8,13 +8,13 @@
 #include <cstdlib>
 
 #include "base/error.h"
-#include "base/parse_json.h"
+#include "base/text/parse_json.h"
 #include "caseapi/case_spec.h"
+#include "cli/builds/inputs.h"
+#include "cli/cases/selection.h"
 #include "cli/gtest_flags.h"
-#include "cli/inputs.h"
-#include "cli/selection.h"
 #include "commands/run/budget.h"
-#include "report/clock_offset.h"
+#include "report/merge/clock_offset.h"
 #include "xfstests/baseline.h"
 
 namespace o2lab {

@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
-#include "base/installed.h"
-#include "base/option_words.h"
-#include "base/strings.h"
+#include "base/files/installed.h"
+#include "base/text/option_words.h"
+#include "base/text/strings.h"
 #include "caseapi/case_shapes.h"
 #include "caseapi/case_stacks.h"
 #include "cli/baseline_option.h"
@@ -19,7 +19,7 @@
 #include "cli/xfstests_options.h"
 #include "commands/run/budget.h"
 #include "commands/run/run.h"
-#include "report/terminal_text.h"
+#include "report/formats/terminal_text.h"
 #include "reproducer/reproducer_file.h"
 #include "script/script_case.h"
 

@@ -6,19 +6,19 @@
 
 #include <algorithm>
 
-#include "base/installed.h"
-#include "base/sha256.h"
+#include "base/files/installed.h"
+#include "base/files/sha256.h"
 #include "base/shell_words.h"
+#include "cli/cases/last_durations.h"
 #include "cli/gtest_flags.h"
-#include "cli/last_durations.h"
 #include "cli/unpatched_hint.h"
 #include "commands/run/budget.h"
 #include "judge/case_skip.h"
+#include "report/formats/terminal_text.h"
 #include "report/outcome.h"
 #include "report/request_options.h"
-#include "report/run_caveats.h"
-#include "report/terminal_text.h"
-#include "report/text.h"
+#include "report/text/run_caveats.h"
+#include "report/text/text.h"
 #include "run/first_lines.h"
 #include "run/gtest_front.h"
 

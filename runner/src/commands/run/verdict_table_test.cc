@@ -3,7 +3,7 @@
 #include <fmt/ranges.h>
 #include <gtest/gtest.h>
 
-#include "base/temporary_dir.h"
+#include "base/files/temporary_dir.h"
 #include "commands/run/omission_strategy.h"
 #include "commands/run/xfstests_strategy.h"
 #include "judge/bug_effects.h"

@@ -6,13 +6,13 @@
 #include <algorithm>
 
 #include "base/error.h"
-#include "base/user_text.h"
+#include "base/text/user_text.h"
 #include "bugs/kernel_bugs.h"
-#include "cli/case_requirements.h"
-#include "cli/prepare_run.h"
+#include "cli/builds/case_requirements.h"
+#include "cli/builds/prepare_run.h"
 #include "judge/excuse.h"
 #include "kernel/kernel_ref.h"
-#include "report/terminal_text.h"
+#include "report/formats/terminal_text.h"
 #include "xfstests/shipped_baseline.h"
 #include "xfstests/summary.h"
 #include "xfstests/unpatched_comparison.h"

@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-#include "report/text.h"
+#include "report/text/text.h"
 
 namespace o2lab {
 

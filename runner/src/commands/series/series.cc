@@ -7,10 +7,10 @@
 #include <set>
 
 #include "base/error.h"
-#include "cli/case_requirements.h"
+#include "cli/builds/case_requirements.h"
+#include "cli/builds/prepare_run.h"
 #include "cli/cases_option.h"
 #include "cli/gtest_flags.h"
-#include "cli/prepare_run.h"
 #include "commands/series/series_strategy.h"
 #include "kernel/kernel_builder.h"
 #include "run/admission.h"

@@ -7,13 +7,13 @@
 #include <nlohmann/json.hpp>
 
 #include "base/error.h"
-#include "base/valid_text.h"
-#include "cli/last_durations.h"
+#include "base/text/valid_text.h"
+#include "cli/cases/last_durations.h"
 #include "commands/series/matrix_svg.h"
 #include "kernel/kernel_ref.h"
-#include "report/setup_text.h"
-#include "report/summary_line.h"
-#include "report/terminal_text.h"
+#include "report/formats/terminal_text.h"
+#include "report/text/setup_text.h"
+#include "report/text/summary_line.h"
 #include "run/first_lines.h"
 #include "run/kernel_choice.h"
 

@@ -5,8 +5,8 @@
 #include <deque>
 #include <set>
 
+#include "cli/cases/selection.h"
 #include "cli/command.h"
-#include "cli/selection.h"
 #include "commands/series/matrix.h"
 #include "kernel/builds.h"
 #include "run/rounds.h"

@@ -2,15 +2,15 @@
 // o2lab sweep: parses the options, selects the scenarios, and builds what they need.
 #include <algorithm>
 
-#include "base/installed.h"
-#include "base/strings.h"
+#include "base/files/installed.h"
+#include "base/text/strings.h"
 #include "bugs/kernel_bugs.h"
+#include "cli/builds/prepare_run.h"
+#include "cli/builds/sweep_scenarios.h"
+#include "cli/cases/selection.h"
 #include "cli/command.h"
 #include "cli/duration_option.h"
 #include "cli/known_bugs_option.h"
-#include "cli/prepare_run.h"
-#include "cli/selection.h"
-#include "cli/sweep_scenarios.h"
 #include "run/admission.h"
 #include "run/run_trials.h"
 #include "sweep/scenarios.h"

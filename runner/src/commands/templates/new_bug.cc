@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include "base/error.h"
-#include "base/installed.h"
-#include "base/user_text.h"
+#include "base/files/installed.h"
+#include "base/text/user_text.h"
 #include "cli/command.h"
 #include "reproducer/reproducer_file.h"
 #include "script/reproducer_case.h"

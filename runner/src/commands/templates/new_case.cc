@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/error.h"
-#include "base/installed.h"
+#include "base/files/installed.h"
 #include "cli/command.h"
 #include "script/script_case.h"
 

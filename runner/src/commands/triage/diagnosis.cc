@@ -6,8 +6,8 @@
 #include <algorithm>
 #include <cstring>
 
-#include "base/installed.h"
-#include "base/pattern.h"
+#include "base/files/installed.h"
+#include "base/text/pattern.h"
 #include "kernel/kernel_ref.h"
 #include "triage/logged_incidents.h"
 

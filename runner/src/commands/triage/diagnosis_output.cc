@@ -3,8 +3,8 @@
 
 #include <fmt/ranges.h>
 
-#include "base/installed.h"
-#include "base/valid_text.h"
+#include "base/files/installed.h"
+#include "base/text/valid_text.h"
 #include "commands/triage/timeline_output.h"
 
 namespace o2lab {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // `o2lab triage`: summarises the logs of a real cluster, and finds the known bugs in them.
 #include "base/error.h"
-#include "base/valid_text.h"
+#include "base/text/valid_text.h"
 #include "cli/command.h"
 #include "commands/triage/diagnosis_output.h"
 #include "triage/log_scanner.h"

@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <cmath>
 
-#include "base/count_text.h"
-#include "base/installed.h"
-#include "base/strings.h"
+#include "base/files/installed.h"
+#include "base/text/count_text.h"
+#include "base/text/strings.h"
 #include "commands/try/fuzz_text.h"
 #include "commands/try/patch_answer.h"
 #include "commands/try/summary_text.h"

@@ -5,7 +5,7 @@
 #include <array>
 #include <tuple>
 
-#include "base/strings.h"
+#include "base/text/strings.h"
 #include "suite/test_result.h"
 
 namespace o2lab {

@@ -3,8 +3,8 @@
 
 #include <fmt/format.h>
 
-#include "base/count_text.h"
-#include "base/strings.h"
+#include "base/text/count_text.h"
+#include "base/text/strings.h"
 
 namespace o2lab {
 

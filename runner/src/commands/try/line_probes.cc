@@ -7,10 +7,10 @@
 #include <nlohmann/json.hpp>
 #include <sstream>
 
-#include "base/sha256.h"
-#include "base/strings.h"
-#include "base/temporary_dir.h"
-#include "base/valid_text.h"
+#include "base/files/sha256.h"
+#include "base/files/temporary_dir.h"
+#include "base/text/strings.h"
+#include "base/text/valid_text.h"
 #include "cluster/line_probe_files.h"
 
 namespace o2lab {

@@ -5,8 +5,8 @@
 
 #include <ctime>
 
-#include "base/process.h"
-#include "base/temporary_dir.h"
+#include "base/files/temporary_dir.h"
+#include "base/process/process.h"
 #include "commands/try/patch_cache.h"
 
 namespace o2lab::line_probes_test {

@@ -6,9 +6,9 @@
 
 #include <sstream>
 
-#include "base/process.h"
+#include "base/process/process.h"
 #include "base/shell_words.h"
-#include "base/valid_text.h"
+#include "base/text/valid_text.h"
 #include "commands/try/mail_text.h"
 
 namespace o2lab::patch_answer_test {

@@ -4,10 +4,10 @@
 #include <algorithm>
 #include <cctype>
 
-#include "base/parse_json.h"
-#include "base/sha256.h"
-#include "base/strings.h"
-#include "base/valid_text.h"
+#include "base/files/sha256.h"
+#include "base/text/parse_json.h"
+#include "base/text/strings.h"
+#include "base/text/valid_text.h"
 
 namespace o2lab {
 

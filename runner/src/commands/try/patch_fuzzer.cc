@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "commands/try/patch_fuzzer.h"
 
-#include "base/parse_json.h"
-#include "base/strings.h"
-#include "base/valid_text.h"
+#include "base/text/parse_json.h"
+#include "base/text/strings.h"
+#include "base/text/valid_text.h"
 #include "campaign/fuzz_trials.h"
 #include "script/script_case.h"
 #include "stack/file_systems.h"

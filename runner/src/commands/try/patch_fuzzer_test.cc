@@ -4,8 +4,8 @@
 #include <fmt/ranges.h>
 #include <gmock/gmock.h>
 
-#include "base/parse_json.h"
-#include "base/strings.h"
+#include "base/text/parse_json.h"
+#include "base/text/strings.h"
 #include "commands/try/patch_strategy.h"
 #include "run/fake_worker_pool_for_test.h"
 

@@ -5,8 +5,8 @@
 
 #include <algorithm>
 
-#include "base/valid_text.h"
-#include "report/text.h"
+#include "base/text/valid_text.h"
+#include "report/text/text.h"
 
 namespace o2lab {
 

@@ -3,17 +3,17 @@
 
 #include <algorithm>
 
-#include "base/installed.h"
+#include "base/files/installed.h"
 #include "base/shell_words.h"
-#include "base/strings.h"
-#include "base/valid_text.h"
+#include "base/text/strings.h"
+#include "base/text/valid_text.h"
 #include "caseapi/case_stacks.h"
 #include "cluster/requirements_text.h"
 #include "commands/try/patch_fuzzer.h"
 #include "commands/try/patch_sweeper.h"
 #include "kernel/builds.h"
 #include "kernel/lockdep_build.h"
-#include "report/unchecked_text.h"
+#include "report/text/unchecked_text.h"
 #include "reproducer/reproducer_file.h"
 #include "run/first_lines.h"
 #include "run/repeat_commands.h"

@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
-#include "base/parse_json.h"
-#include "base/valid_text.h"
+#include "base/text/parse_json.h"
+#include "base/text/valid_text.h"
 #include "judge/case_skip.h"
 #include "run/worker_pool.h"
 #include "sweep/scenarios.h"

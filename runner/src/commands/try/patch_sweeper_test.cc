@@ -3,8 +3,8 @@
 
 #include <gmock/gmock.h>
 
-#include "base/parse_json.h"
-#include "base/valid_text.h"
+#include "base/text/parse_json.h"
+#include "base/text/valid_text.h"
 #include "commands/try/patch_strategy.h"
 #include "run/fake_worker_pool_for_test.h"
 #include "sweep/scenarios.h"

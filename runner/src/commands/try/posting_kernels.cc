@@ -4,8 +4,8 @@
 #include <algorithm>
 
 #include "base/error.h"
-#include "base/paths.h"
-#include "base/strings.h"
+#include "base/files/paths.h"
+#include "base/text/strings.h"
 #include "kernel/lockdep_build.h"
 
 namespace o2lab {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "base/temporary_dir.h"
+#include "base/files/temporary_dir.h"
 #include "kernel/changed_functions.h"
 #include "kernel/changed_lines.h"
 #include "kernel/kernel_builder.h"

@@ -3,11 +3,11 @@
 
 #include <algorithm>
 
-#include "base/installed.h"
-#include "base/strings.h"
+#include "base/files/installed.h"
+#include "base/text/strings.h"
 #include "campaign/fuzz_trials.h"
-#include "cli/cases_for_changes.h"
-#include "cli/file_cases.h"
+#include "cli/cases/cases_for_changes.h"
+#include "cli/cases/file_cases.h"
 #include "kernel/builds.h"
 #include "kernel/changed_files.h"
 #include "kernel/kernel_abilities.h"

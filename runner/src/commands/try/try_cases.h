@@ -2,7 +2,7 @@
 // Chooses the cases and scenarios with which `o2lab try` tests a patch, and builds their images.
 #pragma once
 
-#include "cli/selection.h"
+#include "cli/cases/selection.h"
 #include "commands/try/try_patch.h"
 
 namespace o2lab {

@@ -9,11 +9,11 @@
 #include <array>
 #include <thread>
 
-#include "base/count_text.h"
+#include "base/files/installed.h"
+#include "base/files/paths.h"
 #include "base/input_limits.h"
-#include "base/installed.h"
-#include "base/paths.h"
 #include "base/shell_words.h"
+#include "base/text/count_text.h"
 #include "bugs/kernel_bugs.h"
 #include "campaign/fuzz_trials.h"
 #include "caseapi/case_stacks.h"

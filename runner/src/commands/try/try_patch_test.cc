@@ -3,8 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include "base/files/temporary_dir.h"
 #include "base/shell_words.h"
-#include "base/temporary_dir.h"
 
 namespace o2lab::try_patch_test {
 

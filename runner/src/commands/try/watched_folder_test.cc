@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "base/error.h"
-#include "base/temporary_dir.h"
+#include "base/files/temporary_dir.h"
 
 namespace o2lab::watched_folder_test {
 
