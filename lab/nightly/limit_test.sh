@@ -11,8 +11,8 @@ here=$(cd "$(dirname "$(realpath "$0")")" && pwd)
 export O2LAB=${O2LAB:-/bin/true}
 # shellcheck source=runner/tests/lib/lib.sh
 source "$here/../../runner/tests/lib/lib.sh"
-# shellcheck source=lab/nightly/slurm.sh
-source "$here/slurm.sh"
+# shellcheck source=runner/tests/lib/slurm.sh
+source "$here/../../runner/tests/lib/slurm.sh"
 for program in slurmctld slurmd munged; do
   command -v "$program" >/dev/null || { echo "limit_test.sh: $program: not found: apt-get install slurm-wlm munge" >&2; exit 3; }
 done

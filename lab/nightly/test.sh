@@ -11,8 +11,8 @@ unset CDPATH
 here=$(cd "$(dirname "$(realpath "$0")")" && pwd)
 # shellcheck source=runner/tests/lib/lib.sh
 source "$here/../../runner/tests/lib/lib.sh"
-# shellcheck source=lab/nightly/slurm.sh
-source "$here/slurm.sh"
+# shellcheck source=runner/tests/lib/slurm.sh
+source "$here/../../runner/tests/lib/slurm.sh"
 for program in slurmctld slurmd munged jq; do
   command -v "$program" >/dev/null || { echo "test.sh: $program: not found: apt-get install slurm-wlm munge jq" >&2; exit 3; }
 done

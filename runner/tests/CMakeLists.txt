@@ -114,7 +114,7 @@ o2lab_test(sanitizers nightly 7200 make -C ${CHECKOUT} sanitizer-test)
 o2lab_test(container nightly 7200 ${CHECKOUT}runner/tests/nodes/container_test.sh NEEDS podman|docker)
 o2lab_test(emulated-kvm nightly 7200 runner/tests/nodes/kvm_test.sh NEEDS root)
 # These two take turns, because they use the same ports and node names.
-set(LOCK_SLURM flock --no-fork lab/nightly/slurm.sh)
+set(LOCK_SLURM flock --no-fork runner/tests/lib/slurm.sh)
 o2lab_test(slurm nightly 4500 ${LOCK_SLURM} lab/nightly/test.sh NEEDS root slurmctld slurmd munged)
 o2lab_test(slurm-time-limit nightly 4500 ${LOCK_SLURM} lab/nightly/limit_test.sh NEEDS root slurmctld slurmd munged)
 o2lab_test(emulated-kvm-clock nightly 14400 runner/tests/nodes/kvm_clock_test.sh NEEDS gdb)

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Runs a Slurm cluster on the loopback interface, for the tests: munged, slurmctld and one slurmd per node. Source this file after
-# runner/tests/lib/lib.sh. Needs root, and the packages slurm-wlm and munge.
+# lib.sh. Needs root, and the packages slurm-wlm and munge.
 
 slurm_pids=()
 
