@@ -54,7 +54,8 @@ struct CaseSpec {
   int volumes = 1;
   Ready ready = Ready::mounted;  ///< the state of the cluster when the body starts
   Selection selection = Selection::ci;
-  /// The name of a file in lab/, without .toml. If it is empty, the number of nodes selects the topology.
+  /// The name of a file in lab/topologies/, without .toml. If it is empty, the number of nodes selects the
+  /// topology.
   std::string topology;
   std::string flavour;                 ///< the required kernel flavour; empty: the flavour of the run
   std::set<std::string> also_on;       ///< other kernel flavours that the case accepts from the run
@@ -118,7 +119,7 @@ bool begins_with_disk_heartbeat(const CaseSpec& spec);
 
 /// Returns the name or path of the topology of this case. `run_topology` is the run's --topology, which
 /// overrides the case's topology unless it is empty. A case whose own topology is named stack-… needs the
-/// guest image with corosync, so it gets "stack-" + `run_topology` if lab/ has that file.
+/// guest image with corosync, so it gets "stack-" + `run_topology` if that topology exists.
 std::string effective_topology_name(const CaseSpec& spec, const std::string& run_topology);
 /// The name of effective_topology_name() in earlier releases.
 inline std::string topology_in(const CaseSpec& spec, const std::string& topology) {
@@ -149,7 +150,7 @@ inline CaseOption Guards(std::string text) {
 inline CaseOption Until(Ready ready) {
   return [ready](CaseSpec& s) { s.ready = ready; };
 }
-/// Selects the topology file lab/`name`.toml.
+/// Selects the topology file lab/topologies/`name`.toml.
 inline CaseOption OnTopology(std::string name) {
   return [name = std::move(name)](CaseSpec& s) { s.topology = name; };
 }

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 
 #include "base/error.h"
 #include "base/files/paths.h"
@@ -60,10 +61,18 @@ void check_shape_keys(const TomlReader& in, const Topology& out) {
                    *out.read_only_nodes.rbegin(), out.nodes);
 }
 
+/// Bundles and users keep topologies directly in lab/, which also has a link to each released one.
+fs::path file_of_topology(const std::string& name) {
+  const fs::path file = name + ".toml", own = repository_root() / "lab" / file;
+  const fs::path shipped = repository_root() / "lab/topologies" / file;
+  std::error_code error;
+  return fs::exists(own, error) && !fs::equivalent(own, shipped, error) ? own : shipped;
+}
+
 }  // namespace
 
 Topology parse_topology(std::string_view text, const fs::path& display_path) {
-  const TomlReader in(text, display_path, topology_toml_sections(), "lab/three-node.toml");
+  const TomlReader in(text, display_path, topology_toml_sections(), "lab/topologies/three-node.toml");
   in.reject_unknown_keys();
   Topology out;
   out.name = display_path.stem().native();
@@ -110,19 +119,19 @@ Topology load_topology(const fs::path& file) {
 }
 
 std::vector<std::string> topology_names(const fs::path& lab_dir) {
-  std::vector<std::string> names;
+  std::set<std::string> names;
   std::error_code error;
-  for (const auto& entry : fs::directory_iterator(lab_dir, error))
-    if (entry.path().extension() == ".toml" &&
-        normalize_user_text(read_file_or_empty(entry.path())).find("[cluster]") != std::string::npos)
-      names.push_back(entry.path().stem().native());
-  std::sort(names.begin(), names.end());
-  return names;
+  for (const fs::path& dir : {lab_dir, lab_dir / "topologies"})
+    for (const auto& entry : fs::directory_iterator(dir, error))
+      if (entry.path().extension() == ".toml" &&
+          normalize_user_text(read_file_or_empty(entry.path())).find("[cluster]") != std::string::npos)
+        names.insert(entry.path().stem().native());
+  return {names.begin(), names.end()};
 }
 
 bool has_topology(const std::string& name) {
   std::error_code error;
-  return fs::exists(repository_root() / "lab" / (name + ".toml"), error);
+  return fs::exists(file_of_topology(name), error);
 }
 
 Topology find_topology(const std::string& name_or_path) {
@@ -135,8 +144,8 @@ Topology find_topology(const std::string& name_or_path) {
     fail(ErrorKind::environment, "{} has no topologies: set O2LAB_ROOT to a checkout of o2lab", lab.native());
   if (std::find(names.begin(), names.end(), name_or_path) == names.end())
     fail(ErrorKind::input, "topology \"{}\": there is no such file in {}; use one of {}, or give a path",
-         name_or_path, lab.native(), fmt::join(names, ", "));
-  return load_topology(lab / (name_or_path + ".toml"));
+         name_or_path, (lab / "topologies").native(), fmt::join(names, ", "));
+  return load_topology(file_of_topology(name_or_path));
 }
 
 }  // namespace o2lab

@@ -7,6 +7,7 @@
 #include <cstdlib>
 #include <nlohmann/json.hpp>
 
+#include "base/files/paths.h"
 #include "base/refusal_for_test.h"
 #include "cluster/topology.h"
 
@@ -17,6 +18,7 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 
 const fs::path lab_dir = fs::path(O2LAB_TESTDATA) / "../../lab";
+const fs::path topologies_dir = lab_dir / "topologies";
 
 /// Returns a valid topology file with `old_line` replaced by `new_line`.
 std::string valid_file_with(const std::string& old_line, const std::string& new_line) {
@@ -44,28 +46,33 @@ TEST(TopologyFiles, ShippedOnesLoad) {
                           "smp", "stack-five-node", "stack-kernel-defaults", "stack-smp", "stack-three-node",
                           "three-node", "three-node-idle-first", "two-node"));
   for (const std::string& name : topology_names(lab_dir)) {
-    const Topology t = load_topology(lab_dir / (name + ".toml"));
+    const Topology t = load_topology(topologies_dir / (name + ".toml"));
     EXPECT_EQ(t.name, name);
   }
-  EXPECT_EQ(load_topology(lab_dir / "two-node.toml").nodes, 2);
-  EXPECT_EQ(load_topology(lab_dir / "five-node.toml").nodes, 5);
-  EXPECT_EQ(load_topology(lab_dir / "stack-three-node.toml").image, "stack");
-  EXPECT_EQ(load_topology(lab_dir / "rolling-three-node.toml").kernels,
+  EXPECT_EQ(load_topology(topologies_dir / "two-node.toml").nodes, 2);
+  EXPECT_EQ(load_topology(topologies_dir / "five-node.toml").nodes, 5);
+  EXPECT_EQ(load_topology(topologies_dir / "stack-three-node.toml").image, "stack");
+  EXPECT_EQ(load_topology(topologies_dir / "rolling-three-node.toml").kernels,
             (std::vector<std::string>{"", "@none", "@none"}));
-  EXPECT_TRUE(load_topology(lab_dir / "stack-three-node.toml").host_power);
-  EXPECT_TRUE(load_topology(lab_dir / "stack-three-node.toml").watchdog);
+  EXPECT_TRUE(load_topology(topologies_dir / "stack-three-node.toml").host_power);
+  EXPECT_TRUE(load_topology(topologies_dir / "stack-three-node.toml").watchdog);
+}
+
+TEST(TopologyFiles, ReleasedPathsResolve) {
+  EXPECT_EQ(find_topology(lab_dir / "five-node.toml").nodes, 5);
+  EXPECT_EQ(find_topology("five-node").file, repository_root() / "lab/topologies/five-node.toml");
 }
 
 TEST(TopologyFiles, ThreeNodeIsTheDefaultOfTheStruct) {
   nlohmann::json made = Topology{};
-  nlohmann::json read = load_topology(lab_dir / "three-node.toml");
+  nlohmann::json read = load_topology(topologies_dir / "three-node.toml");
   made.erase("file");
   read.erase("file");
   EXPECT_EQ(made, read);
 }
 
 TEST(TopologyFiles, KernelDefaultsFileHasTheKernelsDefaultTimeouts) {
-  const Topology t = load_topology(lab_dir / "kernel-defaults.toml");
+  const Topology t = load_topology(topologies_dir / "kernel-defaults.toml");
   EXPECT_EQ(t.dead_threshold, 31U);
   EXPECT_EQ(t.idle_timeout, 30s);
   EXPECT_EQ(t.keepalive_delay, 2s);

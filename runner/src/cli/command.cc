@@ -209,7 +209,7 @@ void add_host_options(Args& args, RunOptions& run) {
 void add_run_options(Args& args, RunOptions& run) {
   args.add(
       "--topology", run.topology,
-      "Cluster layout and timeouts: the name of a topology file in lab/ (three-node, …), or a path. kernel-defaults uses the kernel's default timeouts; short uses timeouts of a few seconds. auto, the default of `run`, `try` and `bisect`, is kernel-defaults for each case on the lab's clock, and otherwise the case's own. With --clock real, and with --connect to the local host, the default is short");
+      "Cluster layout and timeouts: the name of a topology file in lab/topologies/ (three-node, …), or a path. kernel-defaults uses the kernel's default timeouts; short uses timeouts of a few seconds. auto, the default of `run`, `try` and `bisect`, is kernel-defaults for each case on the lab's clock, and otherwise the case's own. With --clock real, and with --connect to the local host, the default is short");
   add_kernel_option(args, run.flavour);
   add_accel_option(
       args, run,

@@ -34,8 +34,8 @@ const char* name_of(HeartbeatMode mode);
 /// The highest node ID of corosync's transport knet.
 inline constexpr int kMaxNodeNumber = 65535;
 
-/// A cluster as described by a file in lab/. load_topology() checks that all values are in range. The default
-/// values are those of three-node.toml.
+/// A cluster as described by a file in lab/topologies/. load_topology() checks that all values are in range.
+/// The default values are those of three-node.toml.
 struct Topology {
   static constexpr Duration heartbeat_period = O2cbTimeouts::heartbeat_period;
   static constexpr unsigned live_threshold = O2cbTimeouts::live_threshold;

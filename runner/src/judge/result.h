@@ -122,7 +122,7 @@ struct Artefact {
 
 /// Cluster settings of a case; measured times depend on them.
 struct ClusterSettings {
-  std::string topology;  ///< name of the topology file in the directory lab/
+  std::string topology;  ///< name of the topology file, without .toml
   int nodes = 0;
   std::string mode;             ///< heartbeat mode: name_of(HeartbeatMode)
   unsigned dead_threshold = 0;  ///< number of missed heartbeats after which a node counts as dead

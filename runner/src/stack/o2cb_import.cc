@@ -59,7 +59,7 @@ bool is_o2cb_file(const fs::path& file) {
     if (line.starts_with("<cluster ") || line.starts_with("totem {"))
       fail(
           ErrorKind::input,
-          "{}: the file configures cman or corosync, not o2cb: give a corosync.conf alone, or set dlm.token in a copy of lab/dlm-three-node.toml",
+          "{}: the file configures cman or corosync, not o2cb: give a corosync.conf alone, or set dlm.token in a copy of lab/topologies/dlm-three-node.toml",
           file.native());
     return starts_o2cb_stanza(line) || line.starts_with("O2CB_");
   });

@@ -80,8 +80,9 @@ void adopt_volume(const VolumeIdentity& volume, const std::string& source, Topol
 
 /// The sizes in the lab's own topologies are defaults too.
 bool has_default_disk_size(const Topology& topology) {
-  return topology.requirements.disk_size == 0 && (topology.disk_size == Topology().disk_size ||
-                                                  topology.file.parent_path() == repository_root() / "lab");
+  const fs::path dir = topology.file.parent_path(), lab = repository_root() / "lab";
+  return topology.requirements.disk_size == 0 &&
+         (topology.disk_size == Topology().disk_size || dir == lab || dir == lab / "topologies");
 }
 
 void adopt_image(Topology& topology, const VolumeIdentity& mount, const VolumeUse& use) {

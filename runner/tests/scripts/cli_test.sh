@@ -43,7 +43,7 @@ refused() {
 }
 # topology NAME REGEX SED: checks that o2lab rejects a copy of two-node.toml that was edited by the sed script SED.
 topology() {
-  sed "$3" "$repository/lab/two-node.toml" >"$tmp/bad.toml"
+  sed "$3" "$repository/lab/topologies/two-node.toml" >"$tmp/bad.toml"
   refused "topology: $1" 2 "bad\\.toml:[0-9]+: $2" run --topology "$tmp/bad.toml"
 }
 

@@ -167,7 +167,7 @@ check_list() { check_silent "$1 lists $2" problems_of_list "$1" "${@:3}"; }
 check_list commands.md 'every command' 27 "o2lab ${o2lab_commands//$'\n'/$'\n'o2lab }"
 check_list case-steps.md 'every fault' 25 "$fault_kinds"
 check_list topologies.md 'every key' 27 "$(list_topology_keys)"
-check_list topologies.md 'every topology' 15 "$(basename -s .toml lab/*.toml)"
+check_list topologies.md 'every topology' 15 "$(basename -s .toml lab/topologies/*.toml)"
 check_list results.md 'every audit' 15 "$(list_audits)"
 check_list results.md 'every cause of a death' 10 "$(strings_in_function judge/fence_oracle.cc 'name_of(Cause' | grep '^[a-z]')"
 check_list dev/events.md 'every event' 90 "$(list_events)"

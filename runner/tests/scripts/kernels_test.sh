@@ -189,7 +189,7 @@ test_scripts_and_topologies() {
   mkdir report
   cp whole.deb report/a.deb && cp whole.deb report/b.deb && cp whole.deb report/c.deb
   printf '%s\n' '# Kernel: a.deb (from the report)' '# Kernels: node2=b.deb' 'node1 true' >report/steps.sh
-  sed '/^\[node\]/a kernels = ["", "", "c.deb"]' "$repository/lab/three-node.toml" >report/cluster.toml
+  sed '/^\[node\]/a kernels = ["", "", "c.deb"]' "$repository/lab/topologies/three-node.toml" >report/cluster.toml
   builds 'a script and a topology name files beside them' 'warning: .*remove its line.*binary-a-.*binary-b-.*binary-c-' report/steps.sh --topology report/cluster.toml --kernel debug
   check 'the unused kernel of the run is not built' test ! -e "$root/build/kernel/debug"
   rm report/b.deb

@@ -183,8 +183,8 @@ for archive in "$data"/*.tar.xz; do
     continue
   fi
   O2LAB=$with_its_cases check_o2lab 0 '^Heartbeat\.EveryNodeSeesEveryOther' list
-  for file in "$tmp/$release"/lab/*.toml; do
-    if grep -qF '[cluster]' "$file"; then check_o2lab 3 'not built' run --topology "$file"; fi
+  for file in "$tmp/$release"/lab/{,topologies/}*.toml; do
+    if grep -sqF '[cluster]' "$file"; then check_o2lab 3 'not built' run --topology "$file"; fi
   done
   if [[ -d $tmp/$release/runs ]]; then
     add_empty_builds "$tmp/$release"

@@ -47,7 +47,7 @@ rm -rf archive
 mkdir -p nights archive/{bundle,nights}
 list_internal_cases >cases/internal
 {
-  find cases lab/*.toml try nightly.table printed/*.{exit,json} -type f ! -name '*.md' ! -name '*-report.txt' ! -name .shellcheckrc \
+  find cases lab/topologies/*.toml try nightly.table printed/*.{exit,json} -type f ! -name '*.md' ! -name '*-report.txt' ! -name .shellcheckrc \
     ! \( -name '*.h' ! -path 'cases/bugs/*' \) | grep -vxFf cases/internal
   find runs night ! -type d \( -type l -o -name '*.json' -o -name '*.jsonl' -o -name history.db -o -path '*/findings/*' \) ! -name heartbeat.json
   find nights \( -name roots -o -name cases \) -prune -o ! -type d ! -name '*.html' ! -name '*.xml' -print

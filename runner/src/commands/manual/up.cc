@@ -307,7 +307,7 @@ static int run_command_in_temporary_lab(const UpOptions& given, const StopFd& st
 
 int up_command(Args& args) {
   UpOptions options;
-  args.add("TOPOLOGY", options.run.topology, "Name of a topology in lab/, or a path")
+  args.add("TOPOLOGY", options.run.topology, "Name of a topology in lab/topologies/, or a path")
       .shows_default("three-node");
   args.add("--topology", options.run.topology, "The same as the argument TOPOLOGY")
       .excludes(args.declared_option("TOPOLOGY"));
