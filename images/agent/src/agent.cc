@@ -188,7 +188,7 @@ Ocf Agent::notify() {
   doubtful.insert(absent.begin(), absent.end());
   for (const auto& [node, state] : manager_.states_of(doubtful))
     if (state == NodeState::down) joining.erase(node);
-  change_members(*region, set_minus(linked, set_minus(linked, notification_.stopped_nodes())), joining);
+  change_members(*region, intersection(linked, notification_.stopped_nodes()), joining);
   return Ocf::success;
 }
 

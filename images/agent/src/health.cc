@@ -148,7 +148,7 @@ std::string HealthChecker::check(const std::vector<Mount>& mounts, const Configf
     if (!are_all_readable) disks.clear();
     // A peer that is no longer a corosync member is not checked, because the cluster manager will fence it.
     if (O2netConnections::read_for_peers(host_, tree, peers).working != peers)
-      check_connections(disks, tree, set_minus(peers, set_minus(peers, members().value_or(Names{}))));
+      check_connections(disks, tree, intersection(peers, members().value_or(Names{})));
   }
   std::string record;
   for (const auto& [key, since] : current_problems_)

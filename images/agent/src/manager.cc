@@ -96,7 +96,7 @@ Names Pacemaker::parse_inactive_nodes(const Xml& status, const Names& fenced, co
 
 Names Pacemaker::nodes_where_stopped(const Names& nodes, const std::string& resource) {
   if (nodes.empty()) return {};
-  return set_minus(nodes, set_minus(nodes, parse_stopped_nodes(run_xml_query(kCibStatusCommand), resource)));
+  return intersection(nodes, parse_stopped_nodes(run_xml_query(kCibStatusCommand), resource));
 }
 
 Names Pacemaker::nodes_where_start_failed(const Names& nodes, const std::string& resource) {
@@ -144,7 +144,7 @@ Names Pacemaker::nodes_rebooted_since(const Timestamps& linked_at) {
   const Xml status = run_xml_query(kCibStatusCommand);
   Names idle = parse_inactive_nodes(status, rebooted, "");
   idle.merge(parse_stopped_nodes(status, ""));
-  return set_minus(rebooted, set_minus(rebooted, idle));
+  return intersection(rebooted, idle);
 }
 
 // Pacemaker does not pass `requires` to agents. crm_resource resolves it from the resource, its template, its

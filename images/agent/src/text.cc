@@ -55,6 +55,10 @@ Names set_minus(Names all, const Names& without) {
   return all;
 }
 
+Names intersection(const Names& one, const Names& other) {
+  return set_minus(one, set_minus(one, other));
+}
+
 std::string value_of(const Environment& environment, const std::string& name, const std::string& fallback) {
   const auto found = environment.find(name);
   return found == environment.end() || found->second.empty() ? fallback : found->second;

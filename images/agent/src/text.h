@@ -37,6 +37,8 @@ std::string joined(const Parts& parts, std::string_view separator = " ") {
 }
 /// Returns the set difference of `all` and `without`.
 Names set_minus(Names all, const Names& without);
+/// Returns the names that are in both sets.
+Names intersection(const Names& one, const Names& other);
 /// Returns the value of a variable, or `fallback` if it is unset or empty.
 std::string value_of(const Environment& environment, const std::string& name,
                      const std::string& fallback = "");

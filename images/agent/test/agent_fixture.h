@@ -27,7 +27,7 @@ class FakeClusterManager : public ClusterManager {
     return set_minus(nodes, running);
   }
   Names nodes_where_start_failed(const Names& nodes, const std::string&) override {
-    return set_minus(nodes, set_minus(nodes, failed));
+    return intersection(nodes, failed);
   }
   std::string requirement;  ///< the meta attribute `requires`
   std::string read_requires_meta_attribute(const std::string&) override { return requirement; }
