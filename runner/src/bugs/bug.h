@@ -54,7 +54,7 @@ struct FurtherSymptom {
   bool retry = false;  ///< the failure is not excused, but the case runs again
 };
 
-/// The fuzzer's programs that meet a bug: a [[fuzz]] table. lab/docs/fuzzing.md documents the fields.
+/// The fuzzer's programs that meet a bug: a [[fuzz]] table. lab/docs/dev/fuzzer.md documents the fields.
 struct FuzzPredicate {
   std::string file_system, symptom, detail;
   std::vector<std::string> volume, operations;
