@@ -25,7 +25,7 @@ env:
   SHARDS: 4 # the length of the matrix below
   BUDGET: 5h # for each shard; the report job has a quarter of it for bisections
   CONFIGURATIONS: ${{ github.event_name == 'pull_request' && 'lab/ci/pull-request' || 'lab/ci/schedule' }}
-  KERNEL_BASE: ${{ github.event_name == 'pull_request' && 'HEAD^' || '' }} # HEAD is the merge into the target branch
+  KERNEL_BASELINE: ${{ github.event_name == 'pull_request' && 'HEAD^' || '' }} # HEAD is the merge into the target branch
   FAIL_ON: ${{ github.event_name == 'pull_request' && 'new' || 'continuing' }}
 jobs:
   build:

@@ -36,8 +36,8 @@ o2lab-build:
   allow_failure: true
   script:
     - git init -q linux && git -C linux pull -q --depth 1 "$CI_REPOSITORY_URL" "$CI_COMMIT_SHA"
-    - export KERNEL_BASE="${CI_MERGE_REQUEST_TARGET_BRANCH_SHA:-${CI_MERGE_REQUEST_DIFF_BASE_SHA:-}}"
-    - if [ -n "$KERNEL_BASE" ]; then git -C linux fetch -q --depth 1 "$CI_REPOSITORY_URL" "$KERNEL_BASE"; fi
+    - export KERNEL_BASELINE="${CI_MERGE_REQUEST_TARGET_BRANCH_SHA:-${CI_MERGE_REQUEST_DIFF_BASE_SHA:-}}"
+    - if [ -n "$KERNEL_BASELINE" ]; then git -C linux fetch -q --depth 1 "$CI_REPOSITORY_URL" "$KERNEL_BASELINE"; fi
     - make -C o2lab ci-build KERNEL_SRC="$PWD/linux"
   cache:
     - {key: o2lab-build-$O2LAB_REF, paths: [cache/o2lab/ccache, cache/o2lab/image]}

@@ -35,7 +35,7 @@ pipeline() {
       : >"$tmp/out" && job report KERNEL_GIT="$linux" ${all:-} ${report:-}
   } || code=$?
   if ((code == $2)) && grep -qE -- "$3" "$tmp/out"; then ok "$1"; else not_ok "$1" "exit $code ($2 wanted), /$3/ wanted:" "$(tail -n 20 "$tmp/out")"; fi
-  [[ ${build:-} == *KERNEL_BASE* ]] || cp -a "$ci/state/." "$tmp/state-cache"
+  [[ ${build:-} == *KERNEL_BASELINE* ]] || cp -a "$ci/state/." "$tmp/state-cache"
 }
 has_compared() { (($(wc -l <"$fake/judged-on") == $1)); }
 has_used_only_kvm() { grep -q '^main:.* kvm$' "$fake/accelerators" && ! grep -v '^main:A.Two ' "$fake/accelerators" | grep -q '^main.* tcg$'; }
@@ -75,7 +75,7 @@ all=MOCK_HOST_KERNEL=other pipeline 'the next night on that hardware' 0 'nothing
 check 'the approval of a shard is kept' has_compared 0
 
 commit 'propose a race' A.Two=kvm-damage
-all=FAIL_ON=new build=KERNEL_BASE=HEAD^ report=KERNEL_GIT= pipeline 'a pull request inherits the approval' 1 '^main: A.Two: new: .*under KVM only'
+all=FAIL_ON=new build=KERNEL_BASELINE=HEAD^ report=KERNEL_GIT= pipeline 'a pull request inherits the approval' 1 '^main: A.Two: new: .*under KVM only'
 check 'a pull request does not compare' has_compared 0
 check 'the base runs under KVM too' grep -qx 'main+base:A.Two kvm' "$fake/accelerators"
 summary

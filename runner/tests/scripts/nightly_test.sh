@@ -269,7 +269,7 @@ pipeline 'the next schedule continues the sweep' 1 '^sweep: A.Point2: new: '
 rm "$fake/A.Point2"
 
 cp "$tree/lab/ci/pull-request" "$tmp/table"
-export KERNEL_BASE=HEAD^
+export KERNEL_BASELINE=HEAD^
 commit 'change gfs2' fs/gfs2/file.c=1
 pipeline 'the failures of the base do not count against a pull request' 0 '^gfs2: A.Two: also on the baseline'
 commit 'break gfs2' A.One=skip A.Two=damage
@@ -277,7 +277,7 @@ pipeline 'a pull request that changes a failure' 1 '^gfs2: A.Two: new: audit fsc
 check 'CI: a pull request that causes a skip' grep -q '^gfs2: A.One: ran before, and is now skipped' "$tmp/out"
 check 'CI: a pull request stays out of the history' test ! -e "$tmp/artifacts/state/nightly/history/gfs2"
 echo 2 >"$linux/fs/gfs2/file.c"
-KERNEL_BASE=HEAD pipeline 'a change of fs/gfs2 runs GFS2' 0 '^gfs2 +0 +2 '
+KERNEL_BASELINE=HEAD pipeline 'a change of fs/gfs2 runs GFS2' 0 '^gfs2 +0 +2 '
 check 'CI: a change of fs/gfs2 runs no other stack' test "$(grep -cE '^(o2cb|dlm)' "$tmp/out")" = 0
 check 'CI: a change of fs/gfs2 runs under lockdep' grep -qE '^lockdep-dlm +0 +2 ' "$tmp/out"
 check 'CI: the cost of lockdep is announced' grep -q 'first build of the kernel with lockdep takes' "$tmp/steps"

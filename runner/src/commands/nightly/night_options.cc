@@ -87,8 +87,10 @@ std::optional<NightOptions> parse_night_options(Args& args) {
       "End after this time, such as 6h or 1h30m, builds included");
   add("--git", "URL[#BRANCH]", "KERNEL_GIT", out.git, "",
       "Fetch this kernel tree and test it, instead of KERNEL_SRC or Debian's newest kernel");
-  add("--baseline", "COMMIT", "KERNEL_BASE", out.base, "",
+  add("--baseline", "COMMIT", "KERNEL_BASELINE", out.base, "",
       "Compare the tree with its merge base with this commit, instead of with earlier nights, in the configurations that the changed paths concern");
+  if (const std::string old_spelling = take_variable("KERNEL_BASE"); out.base.empty())
+    out.base = old_spelling;
   add("--with", "LIST", kAdditionsVariable, out.additions, "", kWithOptionHelp);
   add("--table", "FILE", "CONFIGURATIONS", out.table, "",
       "Table of configurations, instead of lab/nightly/configurations");
