@@ -9,6 +9,7 @@
 
 #include "base/error.h"
 #include "bugs/toml_entries.h"
+#include "kernel/build_record.h"
 
 namespace o2lab {
 
@@ -24,10 +25,8 @@ const CostMetric& cost_metric_named(const std::string& key, const std::string& e
 }
 
 bool has_patch_numbered(const KernelBuild& kernel, const std::string& number) {
-  const nlohmann::json patches = kernel.info.value("patches", nlohmann::json::array());
-  return std::any_of(patches.begin(), patches.end(), [&](const nlohmann::json& patch) {
-    return patch.value("name", "").starts_with(number + "-");
-  });
+  return std::ranges::any_of(build_record_of(kernel).patches,
+                             [&](const BuildPatch& patch) { return patch.name.starts_with(number + "-"); });
 }
 
 }  // namespace

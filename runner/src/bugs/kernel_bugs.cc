@@ -9,6 +9,7 @@
 #include "base/text/strings.h"
 #include "caseapi/lab.h"
 #include "judge/bug_effects.h"
+#include "kernel/build_record.h"
 #include "kernel/kernel_abilities.h"
 #include "kernel/kernel_ref.h"
 #include "kernel/usable_fixes.h"
@@ -17,31 +18,23 @@ namespace o2lab {
 
 namespace {
 
-std::string source_field(const KernelBuild& kernel, const char* key) {
-  return kernel.info.value("source", nlohmann::json::object()).value(key, "");
-}
-
 /// Returns the numbers of the fixes that the build has applied or has found in the source.
-std::set<std::string> fixes_in(const KernelBuild& kernel) {
-  auto out = kernel.info.value("present_fixes", std::set<std::string>());
-  for (const nlohmann::json& patch : kernel.info.value("patches", nlohmann::json::array())) {
-    const std::string name = patch.value("name", "");
-    // A build of an earlier release does not record the origin.
-    if (patch.value("origin", "fixes") == "fixes") out.insert(name.substr(0, name.find('-')));
-  }
+std::set<std::string> fixes_in(const BuildRecord& record) {
+  std::set<std::string> out(record.present_fixes.begin(), record.present_fixes.end());
+  for (const BuildPatch& patch : record.patches)
+    if (patch.origin.value_or("fixes") == "fixes") out.insert(patch.number());
   return out;
 }
 
 /// `releases` lists the first release with a fix in each stable series, such as "6.1.180, 6.12.90, 7.1". All
 /// series after the last one have the fix.
 bool has_upstream_fix(const KernelBuild& kernel, const std::string& releases) {
-  const std::string version = source_field(kernel, "version");
+  const BuildSource source = build_source_of(kernel);
   std::string release;
   for (const std::string& entry : split_at(releases, ',')) {
     release = trimmed(entry);
-    if (std::ranges::count(release, '.') == 2 &&
-        source_field(kernel, "base") == release.substr(0, release.rfind('.')))
-      return ::strverscmp(version.c_str(), release.c_str()) >= 0;
+    if (std::ranges::count(release, '.') == 2 && source.base == release.substr(0, release.rfind('.')))
+      return ::strverscmp(source.version.c_str(), release.c_str()) >= 0;
   }
   return is_since(kernel, release);
 }
@@ -57,7 +50,7 @@ bool meets_condition(const KernelBuild& kernel, const KernelCondition& condition
 /// Bug::linux_version is the newest of the recorded versions that needs the fix.
 bool is_newer_than_bug(const KernelBuild& kernel, const Bug& bug) {
   return !bug.linux_version.empty() && is_since(kernel, bug.linux_version) &&
-         source_field(kernel, "base") != bug.linux_version;
+         build_source_of(kernel).base != bug.linux_version;
 }
 
 std::vector<Bug> load_bugs_of_images(const fs::path& repository) {
@@ -69,14 +62,15 @@ std::vector<Bug> load_bugs_of_images(const fs::path& repository) {
   return out;
 }
 
-KernelBugs divide_bugs(const KernelBuild& kernel, const std::vector<Bug>& bugs, bool is_strict) {
+KernelBugs divide_bugs(const KernelBuild& kernel, const BuildRecord& record, const std::vector<Bug>& bugs,
+                       bool is_strict) {
   KernelBugs out;
-  if (!kernel.info.is_object()) return out;
+  if (!record.is_valid) return out;
   out.is_recorded = !is_user_supplied_kernel(kernel) && !KernelRef(kernel.flavour).is_custom() &&
-                    source_field(kernel, "version") == source_field(kernel, "recorded");
-  const std::set<std::string> fixes = fixes_in(kernel);
+                    record.source.version == record.source.recorded;
+  const std::set<std::string> fixes = fixes_in(record);
   // The purpose of a build without one fix is to show its bug.
-  const auto omitted = kernel.info.value("without", std::set<std::string>());
+  const std::set<std::string> omitted(record.without.begin(), record.without.end());
   const auto may_lack_fix = [&](const Bug& bug) {
     return !bug.fix_number.empty() && !is_strict && !omitted.contains(bug.fix_number) &&
            !(out.is_recorded && is_newer_than_bug(kernel, bug));
@@ -96,13 +90,15 @@ KernelBugs divide_bugs(const KernelBuild& kernel, const std::vector<Bug>& bugs, 
 
 KernelBugs bugs_of_kernel(const KernelBuild& kernel, const std::vector<Bug>& bugs,
                           const KnownBugPolicy& policy) {
-  if (!policy.reference || !policy.reference->info.is_object())
-    return divide_bugs(kernel, bugs, policy.is_strict);
+  const BuildRecord record = build_record_of(kernel);
+  BuildRecord reference_record = policy.reference ? build_record_of(*policy.reference) : BuildRecord();
+  if (!reference_record.is_valid) return divide_bugs(kernel, record, bugs, policy.is_strict);
   // Only its version and its fixes show that the reference lacks a bug, not its configuration.
   KernelBuild reference = *policy.reference;
   reference.dir = kernel.dir;
-  reference.info.erase("without");
-  return divide_bugs(kernel, divide_bugs(reference, bugs, policy.is_strict).possible, policy.is_strict);
+  reference_record.without.clear();
+  const KernelBugs of_reference = divide_bugs(reference, reference_record, bugs, policy.is_strict);
+  return divide_bugs(kernel, record, of_reference.possible, policy.is_strict);
 }
 
 KernelBugs bugs_of_kernel(const KernelBuild& kernel, const fs::path& repository,
@@ -145,18 +141,16 @@ bool avoid_known_bug(Lab& lab, const std::string& id, const std::string& step) {
 }
 
 bool is_user_supplied_kernel(const KernelBuild& kernel) {
-  return source_field(kernel, "kind") != "debian" ||
-         std::ranges::any_of(
-             kernel.info.value("patches", nlohmann::json::array()),
-             [](const nlohmann::json& patch) { return patch.value("origin", "") == "other"; });
+  const BuildRecord record = build_record_of(kernel);
+  return record.source.kind != "debian" ||
+         std::ranges::any_of(record.patches, [](const BuildPatch& patch) { return patch.origin == "other"; });
 }
 
 std::string package_version_in_images(const fs::path& repository, const std::string& package) {
   for (const char* image : {"default", "stack", "suite"}) {
     if (!image_is_built(repository, image)) continue;
-    const nlohmann::json packages =
-        load_image(repository, image).info.value("packages", nlohmann::json::object());
-    if (packages.contains(package)) return packages.at(package);
+    const ImageRecord record = image_record_of(load_image(repository, image));
+    if (record.packages.contains(package)) return record.packages.at(package);
   }
   return {};
 }

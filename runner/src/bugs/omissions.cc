@@ -5,6 +5,7 @@
 #include <set>
 
 #include "judge/unchecked_metrics.h"
+#include "kernel/build_record.h"
 
 namespace o2lab {
 
@@ -17,11 +18,10 @@ void count_omitted_steps(CaseResult& result, const KnownBugPolicy& policy) {
 }
 
 void count_left_out_fixes(CaseResult& result, const KernelBuild& kernel) {
-  if (!kernel.info.contains("left_out_fixes")) return;
-  const auto present = kernel.info.value("present_fixes", std::set<std::string>());
+  const BuildRecord record = build_record_of(kernel);
+  const std::set<std::string> present(record.present_fixes.begin(), record.present_fixes.end());
   int count = 0;
-  for (const nlohmann::json& fix : kernel.info.at("left_out_fixes"))
-    count += present.contains(fix.value("number", "")) ? 0 : 1;
+  for (const std::string& number : record.left_out_fixes) count += present.contains(number) ? 0 : 1;
   if (count > 0) result.add_metric(unchecked_metric::kFixes, count);
 }
 

@@ -9,6 +9,7 @@
 #include "base/text/count_text.h"
 #include "base/text/strings.h"
 #include "base/text/valid_text.h"
+#include "kernel/build_record.h"
 #include "kernel/kernel_ref.h"
 #include "script/script_case.h"
 
@@ -73,7 +74,7 @@ one_run = "30 s"
       toml_quoted(bug.title), bug.command, camel_case(id),
       toml_quoted(name.is_debian()   ? name.name()
                   : name.is_binary() ? "debian"
-                                     : kernel.info.value("flavour", name.base().name())),
+                                     : build_record_of(kernel).flavour.value_or(name.base().name())),
       toml_quoted(bug.verdict_regex),
       name.has_variant() ? fmt::format("series_end = {}\n", toml_quoted(name.variant())) : "",
       bug.is_reproducible ? "1.0" : "0.1",

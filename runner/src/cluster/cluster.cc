@@ -10,6 +10,7 @@
 #include "cluster/suite_disk.h"
 #include "cluster/volume_disks.h"
 #include "disk/nbdkit_disk_path.h"
+#include "kernel/build_record.h"
 #include "kernel/kernel_abilities.h"
 
 namespace o2lab {
@@ -185,8 +186,9 @@ Duration Cluster::boot_limit() const {
   bool slow = false;
   for (int node = 1; node <= plan_.nodes; ++node) {
     const KernelBuild& kernel = kernel_of(plan_, node);
+    const BuildRecord record = build_record_of(kernel);
     // A kernel with the user's configuration has any number of drivers.
-    slow = slow || kernel.info.contains("binary") || kernel.info.value("flavour", "").starts_with("custom") ||
+    slow = slow || record.is_binary || record.flavour.value_or("").starts_with("custom") ||
            abilities_of(kernel).min_memory_mib > 0;
   }
   return (60s + 10s * plan_.nodes) * (slow ? 3 : 1);

@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/shell_words.h"
 #include "base/text/strings.h"
+#include "kernel/build_record.h"
 
 namespace o2lab {
 
@@ -21,12 +22,11 @@ struct ModuleSymbolFile {
 /// Returns the modules of the build that have debug information, by the name that the kernel gives them.
 std::map<std::string, ModuleSymbolFile> module_symbol_files(const KernelBuild& kernel) {
   std::map<std::string, ModuleSymbolFile> out;
-  if (!kernel.info.contains("modules")) return out;
-  for (const nlohmann::json& module : kernel.info["modules"]) {
-    const fs::path file = kernel.dir / "modules" / module.value("name", "");
+  for (const BuildModule& module : build_record_of(kernel).modules) {
+    const fs::path file = kernel.dir / "modules" / module.name;
     std::string name = file.stem();
     std::ranges::replace(name, '-', '_');
-    if (fs::is_regular_file(file)) out[name] = {file, module.value("build_id", "")};
+    if (fs::is_regular_file(file)) out[name] = {file, module.build_id};
   }
   return out;
 }

@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "base/text/parse_json.h"
 #include "base/text/strings.h"
+#include "kernel/build_record.h"
 #include "kernel/builds.h"
 #include "kernel/kernel_additions.h"
 #include "kernel/kernel_request.h"
@@ -40,20 +41,19 @@ BuildVariables defined_request(const KernelRef& kernel) {
 
 /// Earlier releases stored no request, so it is derived from the result of the build, if there is one.
 BuildVariables request_of_existing_build(const fs::path& repository, const KernelRef& flavour) {
-  using nlohmann::json;
   BuildVariables out{{"KERNEL", flavour.name()}, {"KERNEL_SRC", ""}, {"SERIES", ""}, {"FIXES", ""}};
   KernelBuild build;
   build.info = try_parse_json(read_file_or_empty(flavour.dir(repository) / "build.json"));
-  if (!build.info.is_object()) return out;
-  const json source = build.info.value("source", json::object());
-  const std::string recorded = source.value("recorded", ""), version = source.value("version", "");
+  const BuildRecord record = build_record_of(build);
+  if (!record.is_valid) return out;
+  const std::string &recorded = record.source.recorded, &version = record.source.version;
   out["KERNEL_SRC"] = source_of(build) + (recorded.empty() || recorded == version ? "" : "@" + version);
   // The path of the default series may belong to another checkout that made the same build.
-  if (const std::string series = build.info.value("series", "");
+  if (const std::string series = record.series.value_or("");
       !series.ends_with("/kernel-config/patches/series"))
     out["SERIES"] = series;
-  const auto is_fix = [](const json& patch) { return patch.value("origin", "fixes") == "fixes"; };
-  if (has_patches(build) && std::ranges::none_of(build.info.at("patches"), is_fix)) out["FIXES"] = "none";
+  const auto is_fix = [](const BuildPatch& patch) { return patch.origin.value_or("fixes") == "fixes"; };
+  if (!record.patches.empty() && std::ranges::none_of(record.patches, is_fix)) out["FIXES"] = "none";
   return out;
 }
 

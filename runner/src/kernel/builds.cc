@@ -12,6 +12,7 @@
 #include "base/files/installed.h"
 #include "base/text/parse_json.h"
 #include "base/text/strings.h"
+#include "kernel/build_record.h"
 #include "kernel/build_request.h"
 #include "kernel/kernel_ref.h"
 #include "kernel/kernel_request.h"
@@ -55,7 +56,9 @@ fs::path resolve_build_link(const fs::path& link, const std::string& remedy) {
 
 nlohmann::json load_json(const fs::path& file, const std::string& remedy) {
   try {
-    return parse_json(read_file(require_readable_file(file, remedy)));
+    nlohmann::json out = parse_json(read_file(require_readable_file(file, remedy)));
+    if (!out.is_object()) fail(ErrorKind::environment, "{}: not a JSON object: {}", file.native(), remedy);
+    return out;
   } catch (const nlohmann::json::exception& error) {
     fail(ErrorKind::environment, "{}: {}: {}", file.native(), error.what(), remedy);
   }
@@ -93,12 +96,12 @@ std::string default_kernel(const fs::path& repository) {
 }
 
 std::string source_of(const KernelBuild& build) {
-  const nlohmann::json source = build.info.value("source", nlohmann::json::object());
-  return source.value(source.value("kind", "") == "debian" ? "base" : "path", "");
+  const BuildSource source = build_source_of(build);
+  return source.kind == "debian" ? source.base.value_or("") : source.path;
 }
 
 bool has_patches(const KernelBuild& build) {
-  return !build.info.value("patches", nlohmann::json::array()).empty();
+  return !build_record_of(build).patches.empty();
 }
 
 bool image_is_built(const fs::path& repository, const std::string& flavour) {
@@ -111,26 +114,22 @@ bool is_since(const KernelBuild& build, const std::string& version) {
     std::sscanf(text.c_str(), "%d.%d", &major, &minor);
     return std::pair(major, minor);
   };
-  const nlohmann::json source = build.info.value("source", nlohmann::json::object());
-  return number(source.value("base", source.value("version", ""))) >= number(version);
+  const BuildSource source = build_source_of(build);
+  return number(source.base.value_or(source.version)) >= number(version);
 }
 
 std::string missing_part_reason(const KernelBuild& build, const std::string& part) {
-  using nlohmann::json;
   if (part.empty()) return {};
-  const json& info = build.info;
-  const auto lists = [&](const char* parts) {
-    const json list = info.value(parts, json::array());
-    return std::find(list.begin(), list.end(), json(part)) != list.end();
-  };
-  if (lists("parts") || lists("found_parts")) return {};
-  const bool is_unpatched = info.value("patches", json::array()).empty();
-  const bool is_user_tree = info.value("source", json::object()).value("kind", "") != "debian";
-  if (is_unpatched ? is_user_tree : info.value("parts", json::array()).empty()) {
+  const BuildRecord record = build_record_of(build);
+  if (std::ranges::count(record.parts, part) > 0 || std::ranges::count(record.found_parts, part) > 0)
+    return {};
+  const bool is_unpatched = record.patches.empty();
+  const bool is_user_tree = record.source.kind != "debian";
+  if (is_unpatched ? is_user_tree : record.parts.empty()) {
     // Older builds do not record found_parts, and neither do builds of a series without part headings.
-    if (!info.contains("found_parts")) return {};
+    if (!record.lists_found_parts) return {};
     return fmt::format("needs part {} of the series, which {}kernel {} does not have", part,
-                       info.contains("binary") ? "" : "the source of ", kernel_name_for_users(build.flavour));
+                       record.is_binary ? "" : "the source of ", kernel_name_for_users(build.flavour));
   }
   return fmt::format("needs part {} of the series; kernel {} was built without {}", part,
                      kernel_name_for_users(build.flavour), is_unpatched ? "a patch" : "it");
@@ -152,7 +151,7 @@ KernelBuild read_kernel(const fs::path& dir, const std::string& flavour, const s
   if (fs::exists(build.dir / "initrd")) build.initrd = require_readable_file(build.dir / "initrd", remedy);
   build.info = load_json(build.dir / "build.json", remedy);
   build.has_prefixes = fs::exists(build.dir / "prefixes.json");
-  build.least_memory_mib = build.info.value("memory_mib", 0U);
+  build.least_memory_mib = build_record_of(build).memory_mib;
   build.release = read_file(require_readable_file(build.dir / "release", remedy));
   while (!build.release.empty() && build.release.back() == '\n') build.release.pop_back();
   return build;

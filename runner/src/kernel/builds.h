@@ -19,7 +19,7 @@ struct KernelBuild {
   fs::path modules;  ///< modules.erofs
   std::string release;
   unsigned least_memory_mib = 0;  ///< minimum memory of a node
-  nlohmann::json info;            ///< build.json: source version, series, hash, build ids
+  nlohmann::json info;            ///< build.json; kernel/build_record.h has its fields
   /// the build has the modules of every prefix of its series (build.sh --prefixes)
   bool has_prefixes = false;
 };
@@ -28,8 +28,8 @@ struct KernelBuild {
 struct ImageBuild {
   std::string flavour;
   fs::path dir;
-  fs::path root;  ///< root.erofs
-  nlohmann::json info;
+  fs::path root;        ///< root.erofs
+  nlohmann::json info;  ///< image.json; kernel/build_record.h has its fields
 };
 
 /// Throws an input error for an unknown flavour. Throws an environment error, with the remedy, if the kernel

@@ -9,14 +9,13 @@
 
 #include <algorithm>
 #include <array>
-#include <nlohmann/json.hpp>
 #include <set>
 
 #include "base/files/sha256.h"
 #include "base/files/temporary_dir.h"
-#include "base/text/parse_json.h"
 #include "base/text/pattern.h"
 #include "base/text/strings.h"
+#include "kernel/build_record.h"
 #include "kernel/build_request.h"
 
 namespace o2lab {
@@ -81,22 +80,20 @@ std::set<fs::path> linked_cache_paths(const fs::path& cache, const std::vector<f
         static const Pattern on_demand("@|-bug-|-prefixes|^(try|bisect|binary|debian)-");
         if (on_demand.find_first(link.filename().native())) continue;
         out.insert(fs::canonical(link, ignored));
-        const auto info = try_parse_json(read_file_or_empty(link / "build.json"));
-        if (!info.is_object()) continue;
+        const BuildRecord record = read_build_record(link);
+        if (!record.is_valid) continue;
         // The cache has the only copy of a series that came from a pipe.
         out.insert(fs::weakly_canonical(read_build_request(checkout, link.filename())["SERIES"], ignored)
                        .parent_path());
-        const nlohmann::json source = info.value("source", nlohmann::json::object());
-        const std::string version = source.value("version", "");
+        const BuildSource& source = record.source;
         // This is source_key of kernel-config/lib/source.sh.
-        std::string key = source.value("kind", "") == "tree"
-                              ? fmt::format("tree-{:.12}", sha256_of(source.value("path", "") + "\n"))
-                              : "debian-" + version;
+        std::string key = source.kind == "tree" ? fmt::format("tree-{:.12}", sha256_of(source.path + "\n"))
+                                                : "debian-" + source.version;
         std::ranges::replace(key, '~', '_');
         for (const std::string& input : {"src/" + key, fmt::format("src/{}-ocfs2", key),
-                                         fmt::format("work/{}-{}", info.value("flavour", ""), key),
-                                         fmt::format("debian/linux-source-{}.tar.xz", version),
-                                         "stock/" + info.value("release", ""), info.value("all_modules", "")})
+                                         fmt::format("work/{}-{}", record.flavour.value_or(""), key),
+                                         fmt::format("debian/linux-source-{}.tar.xz", source.version),
+                                         "stock/" + record.release, record.all_modules})
           out.insert(cache / "kernel" / input);
       }
   return out;

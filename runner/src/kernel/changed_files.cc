@@ -7,8 +7,8 @@
 #include <set>
 
 #include "base/process/process.h"
-#include "base/text/parse_json.h"
 #include "base/text/strings.h"
+#include "kernel/build_record.h"
 
 namespace o2lab {
 
@@ -45,9 +45,9 @@ std::set<std::string> files_changed_in_git_tree(const fs::path& tree) {
 }  // namespace
 
 void record_changed_files(const fs::path& kernel_dir) {
-  const nlohmann::json info = try_parse_json(read_file_or_empty(kernel_dir / "build.json"));
-  if (!info.is_object() || ::access(kernel_dir.c_str(), W_OK) != 0) return;
-  const fs::path source = info.value("source", nlohmann::json::object()).value("path", "");
+  const BuildRecord record = read_build_record(kernel_dir);
+  if (!record.is_valid || ::access(kernel_dir.c_str(), W_OK) != 0) return;
+  const fs::path source = record.source.path;
   if (source.empty()) return;
   // The directory of `make O=` has a link to its source.
   for (const fs::path& tree : {source / "source", source})
@@ -57,10 +57,10 @@ void record_changed_files(const fs::path& kernel_dir) {
 }
 
 std::vector<std::string> changed_files_of(const fs::path& kernel_dir) {
-  const nlohmann::json info = try_parse_json(read_file_or_empty(kernel_dir / "build.json"));
-  if (!info.is_object()) return {};
+  const BuildRecord record = read_build_record(kernel_dir);
+  if (!record.is_valid) return {};
   std::vector<std::string> out = split_lines(read_file_or_empty(kernel_dir / kChangedFilesName));
-  for (const nlohmann::json& file : info.value("changed_files", nlohmann::json::array())) out.push_back(file);
+  out.insert(out.end(), record.changed_files.begin(), record.changed_files.end());
   return out;
 }
 

@@ -11,6 +11,7 @@
 #include "base/files/installed.h"
 #include "base/files/sha256.h"
 #include "base/text/strings.h"
+#include "kernel/build_record.h"
 #include "kernel/build_request.h"
 #include "kernel/build_script.h"
 #include "kernel/kernel_abilities.h"
@@ -106,9 +107,10 @@ std::string build_custom_kernel(const fs::path& repository, const std::string& k
   if (base.is_debian()) variables = {{"KERNEL", "stock"}, {"KERNEL_SRC", base.debian_version()}};
   if (variables.empty()) {
     const KernelBuild build = load_kernel(repository, base.name());
-    variables = {{"KERNEL", build.info.value("flavour", "lab")},
+    const BuildRecord record = build_record_of(build);
+    variables = {{"KERNEL", record.flavour.value_or("lab")},
                  {"KERNEL_SRC", source_of(build)},
-                 {"SERIES", build.info.value("series", "")}};
+                 {"SERIES", record.series.value_or("")}};
   }
   const std::string base_flavour = variables["KERNEL"];
   // Two trees in one run must not share a link.

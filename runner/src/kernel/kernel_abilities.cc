@@ -8,6 +8,7 @@
 #include "base/once_cache.h"
 #include "base/text/parse_json.h"
 #include "base/text/strings.h"
+#include "kernel/build_record.h"
 #include "kernel/kernel_ref.h"
 
 namespace o2lab {
@@ -18,29 +19,27 @@ namespace {
 constexpr unsigned kMinKasanMemoryMib = 512;
 constexpr const char* kPartWithTracepoints = "00";
 
-bool build_lists_module(const KernelBuild& kernel, const std::string& name) {
-  return kernel.info.contains("modules") &&
-         std::ranges::any_of(kernel.info.at("modules"), [&](const nlohmann::json& module) {
-           return ("/" + module.value("name", "")).ends_with("/" + name + ".ko");
-         });
+bool build_lists_module(const BuildRecord& record, const std::string& name) {
+  return std::ranges::any_of(record.modules, [&](const BuildModule& module) {
+    return ("/" + module.name).ends_with("/" + name + ".ko");
+  });
 }
 
-std::set<std::string> file_systems_of_build(const KernelBuild& kernel, const KernelConfigFile& config) {
+std::set<std::string> file_systems_of_build(const BuildRecord& record, const KernelConfigFile& config) {
   // A build on Debian's vmlinux lists only the modules that it has compiled.
-  const bool lists_all = kernel.info.contains("modules") &&
-                         (kernel.info.contains("binary") || kernel.info.value("flavour", "") != "stock");
+  const bool lists_all = record.lists_modules && (record.is_binary || record.flavour != "stock");
   std::set<std::string> out;
   for (const auto& [name, option] :
        {std::pair("ocfs2", "CONFIG_OCFS2_FS"), std::pair("gfs2", "CONFIG_GFS2_FS")})
     if (const std::string value = config.value(option);
-        value == "y" || (value == "m" && !lists_all) || build_lists_module(kernel, name))
+        value == "y" || (value == "m" && !lists_all) || build_lists_module(record, name))
       out.insert(name);
   return out;
 }
 
 /// Linux 5.12 added the format for trusted attributes. Their second table of handlers reveals a backport.
-bool has_gfs2_format_1802(const KernelBuild& kernel) {
-  if (!kernel.info.contains("source") || is_since(kernel, "5.12")) return true;
+bool has_gfs2_format_1802(const KernelBuild& kernel, const BuildRecord& record) {
+  if (!record.has_source || is_since(kernel, "5.12")) return true;
   static OnceCache<fs::path, bool> known;
   return known.get(kernel.dir / "modules/fs/gfs2/gfs2.ko", [](const fs::path& module) {
     return contains(read_file_or_empty(module), "gfs2_xattr_handlers_max");
@@ -48,8 +47,9 @@ bool has_gfs2_format_1802(const KernelBuild& kernel) {
 }
 
 KernelAbilities read_abilities(const KernelBuild& kernel, const KernelConfigFile& config) {
+  const BuildRecord record = build_record_of(kernel);
   KernelAbilities out;
-  out.file_systems = file_systems_of_build(kernel, config);
+  out.file_systems = file_systems_of_build(record, config);
   out.possible_hz = {100, 250, 300, 1000};
   if (const unsigned hz = parse_number<unsigned>(config.value("CONFIG_HZ")).value_or(0); hz != 0)
     out.possible_hz = {hz};
@@ -59,12 +59,12 @@ KernelAbilities read_abilities(const KernelBuild& kernel, const KernelConfigFile
   out.has_kmemleak = config.is_enabled("CONFIG_DEBUG_KMEMLEAK");
   out.has_gcov = config.is_enabled("CONFIG_GCOV_KERNEL");
   out.min_memory_mib = std::max(kernel.least_memory_mib, out.has_kasan ? kMinKasanMemoryMib : 0);
-  out.has_test_module = !kernel.info.contains("modules") || build_lists_module(kernel, "o2probe");
-  out.mounts_gfs2_format_1802 = has_gfs2_format_1802(kernel);
+  out.has_test_module = !record.lists_modules || build_lists_module(record, "o2probe");
+  out.mounts_gfs2_format_1802 = has_gfs2_format_1802(kernel, record);
   out.has_feature_backports = config.lists("CONFIG_RHEL_DIFFERENCES") || config.lists("CONFIG_SUSE_KERNEL") ||
                               (contains(kernel.release, ".el") && !contains(kernel.release, ".elrepo"));
   // Without tracepoints, a kprobe reads o2cb's debug messages (images/init/mlog.c).
-  if (kernel.info.is_object() && !missing_part_reason(kernel, kPartWithTracepoints).empty())
+  if (record.is_valid && !missing_part_reason(kernel, kPartWithTracepoints).empty())
     for (const char* option : {"CONFIG_OCFS2_DEBUG_MASKLOG", "CONFIG_KPROBE_EVENTS"})
       if (!config.is_enabled(option)) out.missing_option_for_o2cb_events = option;
   return out;
@@ -91,9 +91,10 @@ KernelAbilities abilities_of(const fs::path& repository, const std::string& kern
     KernelBuild build;
     build.dir = one.dir(repository);
     build.info = try_parse_json(read_file_or_empty(build.dir / "build.json"));
-    if (!build.info.is_object()) continue;
-    build.release = build.info.value("release", "");
-    build.least_memory_mib = build.info.value("memory_mib", 0U);
+    const BuildRecord record = build_record_of(build);
+    if (!record.is_valid) continue;
+    build.release = record.release;
+    build.least_memory_mib = record.memory_mib;
     return abilities_of(build);
   }
   return read_abilities(

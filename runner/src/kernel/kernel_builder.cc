@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "base/files/installed.h"
 #include "base/text/strings.h"
+#include "kernel/build_record.h"
 #include "kernel/build_request.h"
 #include "kernel/builds.h"
 #include "kernel/changed_files.h"
@@ -37,7 +38,7 @@ std::vector<SeriesPatch> parse_patch_list(const std::string& output) {
 }  // namespace
 
 bool has_deferred_modules(const KernelBuild& kernel) {
-  return kernel.info.contains("deferred");
+  return build_record_of(kernel).has_deferred_modules;
 }
 
 std::string KernelBuilder::chosen_source() const {

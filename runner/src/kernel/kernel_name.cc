@@ -5,13 +5,14 @@
 
 #include "base/text/pattern.h"
 #include "base/text/strings.h"
+#include "kernel/build_record.h"
 
 namespace o2lab {
 
 namespace {
 
 bool is_debian_stock(const KernelBuild& build) {
-  return build.info.value("flavour", "") == "stock";
+  return build_record_of(build).flavour == "stock";
 }
 
 /// The patch FOLDER/NAME.patch has the name FOLDER-NAME.
@@ -39,7 +40,7 @@ bool is_known_variant(const fs::path& repository, const std::string& variant) {
 std::string unpatched_name_of(const KernelBuild& build) {
   return is_debian_stock(build)
              ? KernelRef::debian(source_of(build)).name()
-             : KernelRef(build.info.value("flavour", build.flavour)).with_variant("none").name();
+             : KernelRef(build_record_of(build).flavour.value_or(build.flavour)).with_variant("none").name();
 }
 
 bool refers_to_build(const std::string& name, const KernelBuild& build) {

@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/files/sha256.h"
 #include "base/text/parse_json.h"
+#include "kernel/build_record.h"
 #include "kernel/build_script.h"
 
 namespace o2lab {
@@ -52,16 +53,16 @@ const KernelBuild& LayerBuilder::with_modules(const KernelBuild& base, const std
   KernelBuild kernel = base;
   kernel.modules = dir / "modules.erofs";
   // The hash is part of the checkpoint key.
-  kernel.info["hash"] = base.info.value("hash", "") + "+" + read_file(dir / "hash");
+  kernel.info["hash"] = build_record_of(base).hash + "+" + read_file(dir / "hash");
   return kernels_[copy] = std::move(kernel);
 }
 
 bool needs_ext4_disks(const KernelBuild& kernel) {
-  return kernel.info.contains("disk_format") && kernel.info.at("disk_format") == "ext4";
+  return build_record_of(kernel).disk_format == "ext4";
 }
 
 fs::path root_disk_for(const KernelBuild& kernel, const ImageBuild& image) {
-  return kernel.info.contains("root_disk") ? fs::path(kernel.info.value("root_disk", "")) : image.root;
+  return build_record_of(kernel).root_disk.value_or(image.root.native());
 }
 
 fs::path LayerBuilder::ext4_copy_of(const fs::path& erofs, const std::string& id) {
@@ -71,7 +72,7 @@ fs::path LayerBuilder::ext4_copy_of(const fs::path& erofs, const std::string& id
 
 const KernelBuild& LayerBuilder::with_mountable_disks(const KernelBuild& base, const ImageBuild& image) {
   if (!needs_ext4_disks(base)) return base;
-  const std::string kernel_hash = base.info.value("hash", ""), image_hash = image.info.value("hash", "");
+  const std::string kernel_hash = build_record_of(base).hash, image_hash = image_record_of(image).hash;
   const fs::path key = layer_copy_path("ext4", base.flavour, {kernel_hash, image_hash});
   if (const auto known = kernels_.find(key); known != kernels_.end()) return known->second;
   KernelBuild kernel = base;

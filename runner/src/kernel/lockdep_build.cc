@@ -6,7 +6,7 @@
 
 #include "base/files/paths.h"
 #include "base/text/count_text.h"
-#include "base/text/parse_json.h"
+#include "kernel/build_record.h"
 
 namespace o2lab {
 
@@ -14,12 +14,12 @@ constexpr std::chrono::minutes kLockdepBuildCpuTime{20};
 
 bool is_lockdep_kernel_cached(const KernelBuild& kernel) {
   std::error_code missing;
-  return std::ranges::any_of(
-      fs::directory_iterator(cache_dir() / "kernel", missing), [&](const fs::directory_entry& entry) {
-        if (!entry.path().filename().native().starts_with(kLockdepFlavour)) return false;
-        const nlohmann::json info = try_parse_json(read_file_or_empty(entry.path() / "build.json"));
-        return info.contains("source") && info.at("source") == kernel.info.value("source", nlohmann::json());
-      });
+  const auto has_same_source = [&](const fs::directory_entry& entry) {
+    if (!entry.path().filename().native().starts_with(kLockdepFlavour)) return false;
+    const BuildRecord cached = read_build_record(entry.path());
+    return cached.has_source && cached.source == build_source_of(kernel);
+  };
+  return std::ranges::any_of(fs::directory_iterator(cache_dir() / "kernel", missing), has_same_source);
 }
 
 Duration first_lockdep_build_time() {

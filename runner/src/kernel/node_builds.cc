@@ -10,8 +10,8 @@
 
 #include "base/error.h"
 #include "base/files/installed.h"
-#include "base/text/parse_json.h"
 #include "base/text/strings.h"
+#include "kernel/build_record.h"
 #include "kernel/build_request.h"
 #include "kernel/builds.h"
 #include "kernel/kernel_additions.h"
@@ -28,11 +28,6 @@ constexpr const char* kImageBuildScript = "images/build.sh";
 bool is_first_update_of(const fs::path& link) {
   static std::set<fs::path> updated;
   return updated.insert(link).second;
-}
-
-nlohmann::json json_object_in(const fs::path& file) {
-  const nlohmann::json json = try_parse_json(read_file_or_empty(file));
-  return json.is_object() ? json : nlohmann::json::object();
 }
 
 /// Returns true, after a warning, if this user may not replace the link.
@@ -103,7 +98,7 @@ void update_kernel(const fs::path& repository, const std::string& kernel, const 
   const KernelRef ref(kernel), base = ref.base();
   const fs::path link = ref.dir(repository);
   const bool exists = kernel_is_built(repository, kernel);
-  const bool is_deferred = json_object_in(link / "build.json").contains("deferred");
+  const bool is_deferred = read_build_record(link).has_deferred_modules;
   if (is_copied_build(link) || !(ref.has_variant() || ref.is_binary() || has_build_recipes(repository)))
     return;
   const bool is_current = !is_first_update_of(link) || keeps_existing_builds();
@@ -138,13 +133,12 @@ void update_image(const fs::path& repository, const std::string& image, const St
   // RELEASE in the environment of a run applies to that run only. If the image is not the result of the last
   // update, the user has built it, and its release is the requested one.
   BuildVariables request = read_build_request(repository, image_request_name(image));
-  if (const nlohmann::json info = json_object_in(link / "image.json");
-      exists && info.value("hash", "") != request["UPDATED_TO"])
-    request["RELEASE"] = info.value("release", "");
+  if (const ImageRecord record = read_image_record(link); exists && record.hash != request["UPDATED_TO"])
+    request["RELEASE"] = record.release;
   const char* release = std::getenv("RELEASE");
   run_build_script(repository, {kImageBuildScript, image},
                    {{"RELEASE", release != nullptr ? release : request["RELEASE"]}}, stop, progress);
-  request["UPDATED_TO"] = json_object_in(link / "image.json").value("hash", "");
+  request["UPDATED_TO"] = read_image_record(link).hash;
   write_build_request(repository, image_request_name(image), request);
 }
 

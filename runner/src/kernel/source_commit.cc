@@ -4,18 +4,17 @@
 #include <unistd.h>
 
 #include "base/process/process.h"
-#include "base/text/parse_json.h"
 #include "base/text/strings.h"
+#include "kernel/build_record.h"
 
 namespace o2lab {
 
 void record_source_commit(const fs::path& kernel_dir) {
-  const nlohmann::json info = try_parse_json(read_file_or_empty(kernel_dir / "build.json"));
-  if (!info.is_object() || ::access(kernel_dir.c_str(), W_OK) != 0) return;
-  const nlohmann::json source = info.value("source", nlohmann::json::object());
-  const fs::path tree = source.value("path", "");
+  const BuildRecord record = read_build_record(kernel_dir);
+  if (!record.is_valid || ::access(kernel_dir.c_str(), W_OK) != 0) return;
+  const fs::path tree = record.source.path;
   std::error_code ignored;
-  if (source.value("kind", "") != "tree" || !fs::exists(tree / ".git", ignored)) return;
+  if (record.source.kind != "tree" || !fs::exists(tree / ".git", ignored)) return;
   const ProgramResult status =
       run_program({"git", "--no-optional-locks", "-C", tree, "status", "--porcelain=v2", "--branch",
                    "--no-ahead-behind", "--untracked-files=no"},

@@ -3,16 +3,13 @@
 
 #include <fmt/ranges.h>
 
-#include "base/text/parse_json.h"
+#include "kernel/build_record.h"
 
 namespace o2lab {
 
 FixNumbers left_out_fixes_of(const fs::path& kernel_dir) {
-  const nlohmann::json info = try_parse_json(read_file_or_empty(kernel_dir / "build.json"));
-  FixNumbers out;
-  if (info.contains("left_out_fixes"))
-    for (const nlohmann::json& fix : info.at("left_out_fixes")) out.insert(fix.value("number", ""));
-  return out;
+  const BuildRecord record = read_build_record(kernel_dir);
+  return FixNumbers(record.left_out_fixes.begin(), record.left_out_fixes.end());
 }
 
 std::string fix_numbers_text(const FixNumbers& numbers) {

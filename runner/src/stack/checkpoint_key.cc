@@ -12,6 +12,7 @@
 #include "base/text/valid_text.h"
 #include "cluster/suite_disk.h"
 #include "cluster/volume_disks.h"
+#include "kernel/build_record.h"
 #include "stack/stack.h"
 #include "vm/domain_xml.h"
 #include "vm/kvm_approval.h"
@@ -51,8 +52,8 @@ std::string normalized_domain_xml(ClusterPlan plan, int number) {
 }  // namespace
 
 nlohmann::json checkpoint_inputs(const ClusterPlan& plan, Ready ready, const std::string& hypervisor) {
-  const std::string kernel = plan.kernel->info.value("hash", "");
-  const std::string image = plan.image->info.value("hash", "");
+  const std::string kernel = build_record_of(*plan.kernel).hash;
+  const std::string image = image_record_of(*plan.image).hash;
   if (kernel.empty() || image.empty()) return nullptr;
   // A checkpoint would leave a copy of the user's volume in the cache, and its first mount is part of the
   // test.
@@ -75,7 +76,7 @@ nlohmann::json checkpoint_inputs(const ClusterPlan& plan, Ready ready, const std
   }
   if (plan.accel == Accel::kvm) out["cpu"] = host_cpu_hash();
   for (const auto& [node, build] : plan.kernels) {
-    const std::string own = build->info.value("hash", "");
+    const std::string own = build_record_of(*build).hash;
     if (own.empty()) return nullptr;
     out["kernels"][std::to_string(node)] = own;
   }
@@ -94,9 +95,9 @@ ClusterPlan without_disks_and_requirements(ClusterPlan plan) {
 
 std::map<int, nlohmann::json> base_checkpoint_inputs(const ClusterPlan& plan, const std::string& hypervisor) {
   std::map<int, nlohmann::json> out;
-  const std::string image = plan.image->info.value("hash", "");
+  const ImageRecord image = image_record_of(*plan.image);
   // The init of an older image, as in a bundle, cannot attach disks after a restore.
-  if (image.empty() || !plan.image->info.value("base_checkpoints", false)) return out;
+  if (image.hash.empty() || !image.base_checkpoints) return out;
   // The hash of a kernel build covers its modules too, so the files that boot are identified by their
   // content.
   std::map<fs::path, std::string> digests{{"", ""}};
@@ -110,7 +111,7 @@ std::map<int, nlohmann::json> base_checkpoint_inputs(const ClusterPlan& plan, co
                  {"hypervisor", hypervisor},
                  {"boot", digest(kernel_of(plan, node).boot)},
                  {"initrd", digest(kernel_of(plan, node).initrd)},
-                 {"image", image + kernel_of(plan, node).info.value("root_disk_hash", "")},
+                 {"image", image.hash + build_record_of(kernel_of(plan, node)).root_disk_hash},
                  {"machine", normalized_domain_xml(bare, node)}};
     if (plan.accel == Accel::kvm) out[node]["cpu"] = host_cpu_hash();
   }

@@ -10,6 +10,7 @@
 #include "base/text/strings.h"
 #include "base/text/toml_reader.h"
 #include "cluster/volume_disks.h"
+#include "kernel/build_record.h"
 #include "kernel/kernel_abilities.h"
 #include "kernel/kernel_builder.h"
 #include "net/dlm_packet.h"
@@ -216,9 +217,9 @@ std::vector<StackStep> dlm_steps(const ClusterPlan& plan) {
 
 std::string dlm_requirements_error(const ClusterPlan& plan) {
   const Topology& topology = plan.topology;
-  const nlohmann::json packages = plan.image->info.value("packages", nlohmann::json::object());
+  const ImageRecord image = image_record_of(*plan.image);
   for (const char* package : {"dlm-controld", is_gfs2(topology) ? "gfs2-utils" : "ocfs2-tools"})
-    if (!packages.contains(package))
+    if (!image.packages.contains(package))
       return fmt::format("the image {} has no {}, which the stack dlm needs: {}", plan.image->flavour,
                          package,
                          plan.image->flavour == "stack" ? "make image IMAGE=stack"

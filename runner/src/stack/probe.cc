@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "base/shell_words.h"
 #include "base/text/strings.h"
+#include "kernel/build_record.h"
 #include "kernel/kernel_abilities.h"
 #include "stack/config_calls.h"
 
@@ -75,7 +76,7 @@ std::string event_order_error(const std::vector<ProbeEvent>& events) {
 Probe::Probe(Node& node) : node_(node) {
   if (!abilities_of(node.kernel()).has_test_module)
     throw CaseSkipped(
-        node.kernel().info.contains("binary")
+        build_record_of(node.kernel()).is_binary
             ? "needs the test module o2probe, which a binary kernel lacks: use the kernel's source tree, or patched@none instead of debian"
             : "needs the test module o2probe, which did not compile for this source: use --kernel patched for this case");
   node_.sh("modprobe o2probe");

@@ -18,6 +18,7 @@
 #include "console/stack_lines.h"
 #include "disk/nbdkit_disk_path.h"
 #include "judge/locks/lock_state.h"
+#include "kernel/build_record.h"
 #include "kernel/kernel_ref.h"
 #include "reproducer/reproducer_file.h"
 #include "vm/clock_library.h"
@@ -188,19 +189,20 @@ class BundleContents {
   /// names and checksums, so all possible locations are searched, including cases/bugs and
   /// kernel-config/planted.
   void patches(const KernelBuild& build) {
-    const std::string series = build.info.value("series", "none");
+    const BuildRecord record = build_record_of(build);
+    const std::string series = record.series.value_or("none");
     bool of_series = false;
-    for (const nlohmann::json& patch : build.info.value("patches", nlohmann::json::array())) {
-      const std::string name = patch.value("name", "");
+    for (const BuildPatch& patch : record.patches) {
+      const std::string& name = patch.name;
       std::error_code error;
       bool changed = false;
       std::vector<PatchLocation> places = patch_locations(series, name);
       // The build may have used a converted copy of the patch (kernel-config/lib/input.sh).
-      places.push_back({cache_dir() / "kernel/input" / patch.value("sha256", "").substr(0, 12) / name,
+      places.push_back({cache_dir() / "kernel/input" / patch.sha256.substr(0, 12) / name,
                         "kernel-config/patches/" + name, true});
       const auto here = std::find_if(places.begin(), places.end(), [&](const PatchLocation& place) {
         if (!fs::exists(place.file, error)) return false;
-        const bool same = digest_of(place.file).sha256 == patch.value("sha256", "");
+        const bool same = digest_of(place.file).sha256 == patch.sha256;
         changed = changed || !same;
         return same;
       });

@@ -9,6 +9,7 @@
 
 #include "base/text/strings.h"
 #include "base/version.h"
+#include "kernel/build_record.h"
 #include "kernel/source_commit.h"
 
 namespace o2lab {
@@ -51,12 +52,11 @@ KernelInfo kernel_info(const KernelBuild& build) {
   info.flavour = build.flavour;
   info.version = build.release;
   info.description = describe(build);
-  const nlohmann::json source = build.info.value("source", nlohmann::json::object());
-  info.source = fmt::format("{} {}", source.value("path", ""), source.value("version", ""));
+  const BuildRecord record = build_record_of(build);
+  info.source = fmt::format("{} {}", record.source.path, record.source.version);
   info.commit = source_commit_of(build.dir);
-  info.hash = build.info.value("hash", "");
-  for (const auto& patch : build.info.value("patches", nlohmann::json::array()))
-    info.series.push_back(patch.value("name", ""));
+  info.hash = record.hash;
+  for (const BuildPatch& patch : record.patches) info.series.push_back(patch.name);
   return info;
 }
 

@@ -14,6 +14,7 @@
 #include "caseapi/topology_file.h"
 #include "judge/clock_lag.h"
 #include "judge/failure/finding_id.h"
+#include "kernel/build_record.h"
 #include "kernel/custom_kernels.h"
 #include "kernel/kernel_abilities.h"
 #include "stack/mkfs_command.h"
@@ -131,7 +132,7 @@ LabContext::LabContext(const RunOptions& options, const StopFd& stop, const Make
   result_.host["hypervisor"] = hypervisor_->version();
   if (!pace.is_real_time()) result_.host["clock"] = text_of(pace);
   result_.kernel = kernel_info(build);
-  result_.image_hash = first_image.info.value("hash", "");
+  result_.image_hash = image_record_of(first_image).hash;
   result_.accel = options.kvm_cases ? "kvm+tcg" : name_of(accel_);
 }
 

@@ -9,6 +9,7 @@
 #include "cli/builds/inputs.h"
 #include "cli/cases/selection.h"
 #include "cluster/suite_disk.h"
+#include "kernel/build_record.h"
 #include "kernel/custom_kernels.h"
 #include "kernel/kernel_ref.h"
 #include "kernel/kernel_request.h"
@@ -43,8 +44,8 @@ std::string missing_module_reason(const RunOptions& run, const CaseSpec& spec, c
   // The flavour stock has all modules of Debian, so a module that it lacks is probably misspelt. The names in
   // a shipped case are right, but another version of Debian's kernel may lack these modules.
   const bool are_names_right = is_shipped_case(spec) && source_of(kernel) != kDefaultDebianVersion;
-  if (kernel.info.value("flavour", "stock") == "stock" && !kernel.info.contains("binary") && !are_names_right)
-    return "";
+  const BuildRecord record = build_record_of(kernel);
+  if (record.flavour.value_or("stock") == "stock" && !record.is_binary && !are_names_right) return "";
   try {
     const StopFd never;
     LayerBuilder(run.repository, never, nullptr).with_modules(kernel, modules);

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "caseapi/topology_file.h"
+#include "kernel/build_record.h"
 
 namespace o2lab {
 
@@ -17,15 +18,15 @@ std::set<std::string> kernel_flavours_for_case(const RunOptions& run_options, co
 RunInputHashes hash_run_inputs(const RunOptions& run_options,
                                const std::vector<const RegisteredCase*>& cases) {
   RunInputHashes out;
-  out.image_hash = load_image(run_options.repository, "default").info.value("hash", "");
+  out.image_hash = image_record_of(load_image(run_options.repository, "default")).hash;
   // The kernel selected by --kernel is required, so load_kernel() is allowed to throw if it is not built.
   // Kernels that only single cases need are optional.
   out.kernel_hashes[run_options.flavour] =
-      load_kernel(run_options.repository, run_options.flavour).info.value("hash", "");
+      build_record_of(load_kernel(run_options.repository, run_options.flavour)).hash;
   for (const RegisteredCase* one : cases)
     for (const std::string& flavour : kernel_flavours_for_case(run_options, one->spec))
       if (out.kernel_hashes.count(flavour) == 0 && kernel_is_built(run_options.repository, flavour))
-        out.kernel_hashes[flavour] = load_kernel(run_options.repository, flavour).info.value("hash", "");
+        out.kernel_hashes[flavour] = build_record_of(load_kernel(run_options.repository, flavour)).hash;
   return out;
 }
 

@@ -11,6 +11,7 @@
 #include "caseapi/case_stacks.h"
 #include "cli/builds/inputs.h"
 #include "cli/cases/selection.h"
+#include "kernel/build_record.h"
 #include "kernel/build_request.h"
 #include "kernel/builds.h"
 #include "kernel/cache.h"
@@ -101,17 +102,16 @@ bool may_load_gfs2(const RunOptions& run, const CaseSpec& spec) {
 
 std::string kernel_mismatch_warning(const KernelBuild& main, const KernelBuild& other) {
   const KernelRef ref(other.flavour);
-  const auto differs = [&](const char* key) {
-    return main.info.value(key, nlohmann::json()) != other.info.value(key, nlohmann::json());
-  };
+  const BuildRecord of_main = build_record_of(main), of_other = build_record_of(other);
+  const bool same_source = of_main.source == of_other.source;
   if (ref.is_external() || KernelRef(main.flavour).is_external()) return "";
   // A variant or an unpatched kernel has other patches on purpose.
   const bool same_patches_expected =
       has_patches(main) && !KernelRef(main.flavour).has_variant() && !ref.has_variant();
-  if (!differs("source") && !(same_patches_expected && differs("patches"))) return "";
+  if (same_source && (!same_patches_expected || of_main.patches == of_other.patches)) return "";
   return fmt::format(
       "the case ran on the kernel {}, which was built from {} than {}: to update it, run `{}` with the same variables",
-      kernel_name_for_users(other.flavour), differs("source") ? "another source" : "other patches",
+      kernel_name_for_users(other.flavour), same_source ? "other patches" : "another source",
       kernel_name_for_users(main.flavour), kernel_build_command(other.flavour));
 }
 

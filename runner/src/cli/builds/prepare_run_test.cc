@@ -37,7 +37,8 @@ TEST(MayLoadGfs2, IsTrueOnlyForCasesThatCanReachIt) {
 KernelBuild built(const char* name, const char* version, const std::vector<std::string>& patches) {
   KernelBuild kernel;
   kernel.flavour = name;
-  kernel.info = {{"source", {{"version", version}}}, {"patches", patches}};
+  kernel.info = {{"source", {{"version", version}}}, {"patches", nlohmann::json::array()}};
+  for (const std::string& patch : patches) kernel.info["patches"].push_back({{"name", patch}});
   return kernel;
 }
 

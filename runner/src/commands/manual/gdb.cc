@@ -10,6 +10,7 @@
 #include "cli/command.h"
 #include "commands/manual/lab_state.h"
 #include "debug/gdb_script.h"
+#include "kernel/build_record.h"
 #include "ssh/ssh_connection.h"
 #include "worker/lab_control.h"
 
@@ -49,7 +50,7 @@ GdbSymbols symbols_of_node(const SshTarget& node, const KernelBuild& kernel) {
 /// Returns the gdb commands that select the source from which the kernel was built.
 std::string source_commands_for(const LabRecord& lab, const KernelBuild& kernel,
                                 std::vector<std::string>& warnings) {
-  const fs::path copy = lab.runtime_dir() / ("source-" + kernel.info.value("hash", ""));
+  const fs::path copy = lab.runtime_dir() / ("source-" + build_record_of(kernel).hash);
   const ProgramResult result = run_program(
       {repository_root() / "kernel-config/debug-sources.sh", kernel.dir, copy}, Deadline::in(120s));
   if (result.status.ok()) return result.out;

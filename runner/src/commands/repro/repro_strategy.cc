@@ -9,6 +9,7 @@
 #include "history/stored_runs.h"
 #include "judge/failure/failure_signature.h"
 #include "judge/failure/headline.h"
+#include "kernel/build_record.h"
 #include "report/formats/json.h"
 #include "report/formats/terminal_text.h"
 #include "report/text/setup_text.h"
@@ -83,7 +84,7 @@ nlohmann::json ReproStrategy::evidence_json(bool bad) const {
           {"flavour", kernels_.flavour},
           {"description", describe(build)},
           {"release", build.release},
-          {"patches", build.info.value("patches", nlohmann::json::array())},
+          {"patches", verbatim_patches_of(build.info)},
           {"shown", tally.reproduced},
           {"clean", tally.clean},
           {"other_failures", tally.other_failures}};

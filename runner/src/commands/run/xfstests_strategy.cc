@@ -60,9 +60,7 @@ NamedBaseline load_xfstests_baseline(const RunArguments& options) {
 void prepare_unpatched_comparison(const RunArguments& options, const StopFd& stop) {
   RunOptions unpatched = options.run;
   unpatched.flavour = compared_kernel_of(options).value();
-  if (load_kernel(options.run.repository, options.run.flavour)
-          .info.value("patches", nlohmann::json())
-          .empty())
+  if (!has_patches(load_kernel(options.run.repository, options.run.flavour)))
     fail(ErrorKind::input, "--baseline unpatched: the kernel {} has no patches: omit the option",
          kernel_name_for_users(options.run.flavour));
   std::vector<const RegisteredCase*> cases;

@@ -12,6 +12,7 @@
 #include "base/text/strings.h"
 #include "base/text/valid_text.h"
 #include "cluster/line_probe_files.h"
+#include "kernel/build_record.h"
 
 namespace o2lab {
 
@@ -112,7 +113,7 @@ fs::path LineProbes::copy_kernel_with_probe_script(const fs::path& kernel_dir) c
   write_file(copy_dir / kLineProbeScript, text);
   // VM checkpoints are cached by the kernel's hash, so the copy with the probe script needs a different hash.
   nlohmann::json info = nlohmann::json::parse(read_file(copy_dir / "build.json"));
-  info["hash"] = info.value("hash", "") + suffix;
+  info["hash"] = parse_build_record(info).hash + suffix;
   write_file(copy_dir / "build.json", json_text(info, 2) + "\n");
   std::error_code created_concurrently;
   fs::rename(copy_dir, out, created_concurrently);

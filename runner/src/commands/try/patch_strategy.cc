@@ -11,6 +11,7 @@
 #include "cluster/requirements_text.h"
 #include "commands/try/patch_fuzzer.h"
 #include "commands/try/patch_sweeper.h"
+#include "kernel/build_record.h"
 #include "kernel/builds.h"
 #include "kernel/lockdep_build.h"
 #include "report/text/unchecked_text.h"
@@ -53,7 +54,7 @@ std::string key_of_case(const RunOptions& run, const RegisteredCase& one) {
         fmt::format("{} {}", fs::file_size(image), fs::last_write_time(image).time_since_epoch().count());
   const auto required = requirements_as_text(values.requirements);
   return fmt::format("{} {} {}{}\n{}", one.full_name(), topology,
-                     load_image(run.repository, values.image).info.value("hash", ""),
+                     image_record_of(load_image(run.repository, values.image)).hash,
                      required.empty() ? "" : json_text(nlohmann::json(required)), source);
 }
 

@@ -8,6 +8,7 @@
 #include "campaign/fuzz_trials.h"
 #include "cli/cases/cases_for_changes.h"
 #include "cli/cases/file_cases.h"
+#include "kernel/build_record.h"
 #include "kernel/builds.h"
 #include "kernel/changed_files.h"
 #include "kernel/kernel_abilities.h"
@@ -22,7 +23,7 @@ namespace {
 
 /// Returns why a case cannot give a meaningful result on this base kernel, or an empty string if it can.
 std::string skip_reason_on_base_kernel(const RunOptions& run, const CaseSpec& spec) {
-  const std::string flavour = load_kernel(run.repository, run.flavour).info.value("flavour", "");
+  const std::string flavour = build_record_of(load_kernel(run.repository, run.flavour)).flavour.value_or("");
   if (effective_flavour(spec, flavour) != flavour)
     return fmt::format("needs the kernel {}", kernel_name_for_users(spec.flavour));
   CaseSpec as_run = spec;

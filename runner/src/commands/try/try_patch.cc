@@ -20,6 +20,7 @@
 #include "commands/try/patch_fuzzer.h"
 #include "commands/try/patch_sweeper.h"
 #include "commands/try/posting_kernels.h"
+#include "kernel/build_record.h"
 #include "kernel/builds.h"
 #include "kernel/kernel_ref.h"
 #include "kernel/lockdep_build.h"
@@ -84,7 +85,7 @@ std::string compiler_message(std::string text) {
 
 /// Replaces the name try-HASH by the flavour, because that name does not reveal an instrumented, slow kernel.
 RunOptions with_real_flavour(RunOptions run) {
-  run.flavour = load_kernel(run.repository, run.flavour).info.value("flavour", run.flavour);
+  run.flavour = build_record_of(load_kernel(run.repository, run.flavour)).flavour.value_or(run.flavour);
   return run;
 }
 
@@ -212,7 +213,7 @@ PatchTestResult try_patch(const TrySetup& setup, const std::vector<std::string>&
   setup.prepare_run();
   run.flavour = builds.kernel(0);
   const KernelBuild base = load_kernel(run.repository, run.flavour);
-  answer.base_kernel_name = base_kernel_label(setup.base, base.info.value("flavour", "stock"));
+  answer.base_kernel_name = base_kernel_label(setup.base, build_record_of(base).flavour.value_or("stock"));
   answer.linux_version = base.release.substr(0, base.release.find('+'));
   run.known_bugs.kernel_for_steps = base;
   std::string records;

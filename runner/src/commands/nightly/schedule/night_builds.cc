@@ -16,6 +16,7 @@
 #include "commands/nightly/table/night_items.h"
 #include "commands/nightly/table/row_additions.h"
 #include "kernel/build_error.h"
+#include "kernel/build_record.h"
 #include "kernel/builds.h"
 #include "kernel/kernel_ref.h"
 #include "kernel/source_commit.h"
@@ -69,30 +70,30 @@ void link_builds(const fs::path& from, const fs::path& to) {
 /// Returns the numbers of the fixes whose loss is a finding. A tree may well conflict with an added fix.
 std::vector<std::string> fixes_of_root(const Configuration& row, const fs::path& root) {
   if (is_further_row_with_fixes(row)) return {};
-  const nlohmann::json info = parse_json(read_file(root / "build/main-kernel/build.json"));
-  std::vector<std::string> fixes = info.value("present_fixes", std::vector<std::string>());
-  for (const nlohmann::json& patch : info.value("patches", nlohmann::json::array()))
-    if (patch.value("origin", "") == "fixes") fixes.push_back(split_at(patch.value("name", "-"), '-').at(0));
+  const BuildRecord record = parse_build_record(parse_json(read_file(root / "build/main-kernel/build.json")));
+  std::vector<std::string> fixes = record.present_fixes;
+  for (const BuildPatch& patch : record.patches)
+    if (patch.origin == "fixes") fixes.push_back(patch.number());
   return fixes;
 }
 
 /// The name of a flavour stands for all of the lab's patches, so a build with other patches is described.
 std::string name_and_version_of(const Configuration& row, const nlohmann::json& info) {
-  const nlohmann::json patches = info.value("patches", nlohmann::json::array());
+  const BuildRecord record = parse_build_record(info);
   const auto fixes = row.variables.find("FIXES");
-  if (!patches.empty() &&
+  if (!record.patches.empty() &&
       ((fixes != row.variables.end() && !fixes->second.empty() && fixes->second != "all") ||
-       std::any_of(patches.begin(), patches.end(),
-                   [](const nlohmann::json& patch) { return patch.value("origin", "") == "other"; }))) {
+       std::ranges::any_of(record.patches,
+                           [](const BuildPatch& patch) { return patch.origin == "other"; }))) {
     KernelBuild build;
-    build.release = info.value("release", "");
+    build.release = record.release;
     build.info = info;
     return describe(build);
   }
   const bool is_unpatched =
-      KernelRef(row.kernel()).is_flavour() && info.contains("patches") && patches.empty();
+      KernelRef(row.kernel()).is_flavour() && record.lists_patches && record.patches.empty();
   return fmt::format("{}{} {}", kernel_name_for_users(row.kernel()), is_unpatched ? "@none" : "",
-                     info.at("source").value("version", ""));
+                     record.source.version);
 }
 
 void record_build(const Night& night, const Configuration& row) {
@@ -104,10 +105,10 @@ void record_build(const Night& night, const Configuration& row) {
       {"night", night.name()}, {"commit", commit}, {"fixes", fixes_of_root(row, night.root_of(row))}};
   if (has_usable_fixes(row)) {
     source["left_out_fixes"] = fix_numbers_text(left_out_fixes_of(build / "main-kernel"));
-    source["patches_hash"] = sha256_of(info.value("patches", nlohmann::json::array()).dump());
+    source["patches_hash"] = sha256_of(verbatim_patches_of(info).dump());
   }
-  if (info.at("source").value("kind", "") == "debian")
-    source["package_version"] = info["source"].value("version", "");
+  if (const BuildRecord record = parse_build_record(info); record.source.kind == "debian")
+    source["package_version"] = record.source.version;
   write_file(dir / "source.json", pretty_json(source));
   write_lines(dir / "built", {trimmed(fmt::format("{} {:.12}{}", name_and_version_of(row, info), commit,
                                                   commit.ends_with(kDirtySuffix) ? kDirtySuffix : ""))});
