@@ -18,11 +18,11 @@ for library in "$here"/lib/{common,debian,source,series,compile,probe,result}.sh
 done
 
 (($# >= 2)) || die 2 'usage: binary.sh LINK debian[-VERSION] | binary.sh LINK /PATH...'
-cache_root=${XDG_CACHE_HOME:-${HOME:?set it, or XDG_CACHE_HOME}/.cache}/o2lab
-cache=$cache_root/kernel
-build_dir=${here%/*}/build
+locate_cache
 link=$1 inputs=("${@:2}")
-flavour=$link label=$2${3:+ and $(($# - 2)) more}
+label=$2${3:+ and $(($# - 2)) more}
+set_stage_label "$link"
+declare -A Source=()
 incomplete=()
 
 clean_up() {
@@ -47,8 +47,8 @@ die_of_failed_unpacking() {
 }
 
 print_binary_build_json() { # DIR
-  jq -n --arg hash "$hash" --arg release "$release" --arg kind "$source_kind" --arg path "$source_path" --arg base "$source_base" \
-    --arg version "$source_version" --arg recorded "$recorded_version" --arg disk_format "$disk_format" \
+  jq -n --arg hash "$hash" --arg release "$release" --arg kind "${Source[kind]}" --arg path "${Source[path]}" --arg base "${Source[base]}" \
+    --arg version "${Source[version]}" --arg recorded "${Source[recorded]}" --arg disk_format "$disk_format" \
     --arg all_modules "${store#"$cache"/}" --argjson memory_mib "$(min_memory_of_image "$1")" --arg parts "$(list_parts_in_modules)" \
     --arg modules "$(list_build_ids "$1")" \
     '{flavour: (if $kind == "debian" then "stock" else "binary" end), binary: true, $hash, $release, $memory_mib,
@@ -78,10 +78,10 @@ is_complete() { [[ -f $out/build.json && -e $store/image ]]; }
 for tool in jq:jq modinfo:kmod readelf:binutils; do require_tool "${tool%:*}" "${tool#*:}"; done
 require_cache_dir
 identify_inputs
-hash=$(cat - "$here"/{binary.sh,binary/*,stock/*,lib/boot.sh} <<<"$source_id $recorded_version" | short_sha256)
+hash=$(cat - "$here"/{binary.sh,binary/*,stock/*,lib/boot.sh} <<<"${Source[id]} ${Source[recorded]}" | short_sha256)
 out=$cache/binary-$hash
 remove_if_damaged "$out"
-store=$cache/packages/$(short_sha256 <<<"$source_id")
+store=$cache/packages/$(short_sha256 <<<"${Source[id]}")
 if ! is_complete; then
   mkdir -p "${store%/*}"
   exec 9>"$store.lock"

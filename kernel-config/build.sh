@@ -10,8 +10,7 @@ PATH=$PATH:/usr/sbin:/sbin
 
 unset CDPATH
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
-build_arguments=("$@")
-for library in common debian source series fixes broken_fixes config file_systems compile probe result stock minimal prefixes modules; do
+for library in common debian source series fixes broken_fixes config file_systems compile probe result stock minimal kernel prefixes modules; do
   # shellcheck source=/dev/null
   . "$here/lib/$library.sh"
 done
@@ -60,23 +59,97 @@ Exit codes: 0 built or up to date, 2 bad usage or input, 3 a problem of the host
 TEXT
 }
 
-KERNEL=$(stored_kernel_name "${KERNEL:-}")
-mode=kernel
-vmlinux_from=
+locate_cache
+# lib/source.sh, lib/series.sh and lib/kernel.sh describe these records.
+declare -A Source=([name]=${KERNEL_SRC:-})
+declare -A Series=([name]=${SERIES:-} [fix_set]=${FIXES:-} [last_part]=${SERIES_END:-} [leave_out]=${LEAVE_OUT:-} [without]=${WITHOUT:-}
+  [extra]=${PATCHES:-})
+declare -A Build=([source]=Source [series]=Series [mode]=kernel [flavour]=$(stored_kernel_name "${KERNEL:-}") [link]=${KERNEL_LINK:-}
+  [kernel_config]=${KERNEL_CONFIG:-} [vmlinux_from]='' [deferred_dir]='' [uses_debian_modules]=no)
 
-cache_root=${XDG_CACHE_HOME:-${HOME:?set it, or XDG_CACHE_HOME}/.cache}/o2lab
-cache=$cache_root/kernel
-build_dir=${here%/*}/build
+# As the base for patches, KERNEL=debian or debian-VERSION is the flavour stock of that version, regardless of KERNEL_SRC and SERIES.
+# As KERNEL_SRC, such a name stands only for the source.
+resolve_debian_name() {
+  local kernel=${Build[flavour]} source=${Source[name]}
+  if ! is_debian_kernel_name "$kernel"; then
+    if [[ ! -e $source ]] && is_debian_kernel_name "$source"; then use_source_of_debian_kernel Source "$source"; fi
+    return 0
+  fi
+  use_source_of_debian_kernel Source "$kernel"
+  Build[flavour]=stock Build[link]=${Build[link]:-$kernel}
+  if wants_usable_fixes Series; then Series[fix_set]=; fi
+  case ${Build[mode]} in
+    # These modes apply a series on top of Debian's kernel, so SERIES is kept. The patches of fixes/ are applied only before the
+    # lab's own series.
+    prefixes | parts | patches) if [[ -n ${Series[name]} && ! ${Series[name]} -ef $here/patches/series ]]; then Series[fix_set]=none; fi ;;
+    *) Series[name]=none ;;
+  esac
+}
+
+is_debian_kernel_name() { version_of_debian_kernel_name "$1" >/dev/null; }
 
 # Selects the patches for --patches. Before the first build, Debian's archive is not queried for the package version.
 patches_of_source() {
-  flavour=${KERNEL:-stock}
-  if [[ $source_kind == debian && $source_update != @[0-9]* && ! -f $(version_choice_file "$source_base" "$source_update") ]]; then
-    source_version=
+  local flavour=${Build[flavour]:-stock}
+  set_stage_label "$flavour"
+  if [[ ${Source[kind]} == debian && ${Source[update]} != @[0-9]* && ! -f $(version_choice_file "${Source[base]}" "${Source[update]}") ]]; then
+    Source[version]=
   else
-    source_choose_version
+    source_choose_version Source
   fi
-  prepend_fixes_to_series
+  prepend_fixes_to_series Series Source "$flavour"
+}
+
+select_flavour() {
+  local flavour=${Build[flavour]} known
+  : "${flavour:=$(if [[ -n ${Build[kernel_config]} ]]; then echo custom; elif [[ ${Source[kind]} == debian ]]; then echo stock; else echo lab; fi)}"
+  known=$(flavour_names)
+  [[ $'\n'$known$'\n' == *$'\n'"$flavour"$'\n'* ]] || is_custom_flavour "$flavour" ||
+    die 2 "KERNEL=$flavour: no such flavour; known: ${known//$'\n'/ }, and debian or debian-VERSION for Debian's unpatched kernel"
+  [[ ${Build[mode]}-$flavour != config-stock ]] || die 2 "--config: KERNEL=stock uses Debian's configuration: use KERNEL=lab"
+  [[ ${Build[mode]}-$flavour != whole-stock ]] || die 2 "--whole: KERNEL=stock has Debian's vmlinux: use KERNEL=lab"
+  Build[flavour]=$flavour
+  set_stage_label "$flavour"
+}
+
+build_and_link_kernel() {
+  local link=${Build[link]:-${Build[flavour]}} dir
+  Build[hash]=$(build_cache_key Build)
+  select_minimal_build Build
+  dir=$(kernel_dir Build)
+  remove_if_damaged "$dir"
+  build_kernel Build
+  link_kernel_dir "$dir" "$link"
+  record_request Build "$link"
+  notice "${Build[flavour]} is ready: $dir"
+}
+
+main() {
+  local mode=${Build[mode]} link=${Build[link]} tool compiler
+  [[ ${link:-x} =~ ^[A-Za-z0-9][A-Za-z0-9._@+~-]*$ ]] || die 2 "KERNEL_LINK=$link: invalid name: use letters, digits and ._@-, and start with a letter or digit"
+  if [[ $mode == kernel ]] && is_debian_kernel_name "${Build[flavour]}"; then exec "$here/binary.sh" "${link:-${Build[flavour]}}" "${Build[flavour]}"; fi
+  resolve_debian_name
+  source_identify Source
+  select_flavour
+  for tool in gcc:gcc make:make patch:patch sha256sum:coreutils jq:jq; do require_tool "${tool%:*}" "${tool#*:}"; done
+  series_load Series Source
+  # An unknown part is refused before Debian's archive is queried.
+  if [[ -n ${Series[last_part]} && $mode =~ modules|whole|files ]]; then patch_count_through_last_part Series >/dev/null; fi
+  source_choose_version Source
+  prepend_fixes_to_series Series Source "${Build[flavour]}"
+  if [[ $mode != files ]]; then report_applied_fixes Series; fi
+  select_config_fragments Build "${Build[flavour]}"
+  compiler=$(gcc --version)
+  Build[compiler]=${compiler%%$'\n'*}
+  case $mode in
+    prefixes)
+      require_tool fsck.erofs erofs-utils
+      build_all_series_prefixes Build
+      ;;
+    modules | whole) build_modules_variant Build ;;
+    files) export_patched_files Build "${@:2}" ;;
+    *) build_and_link_kernel ;;
+  esac
 }
 
 case ${1:-} in
@@ -86,23 +159,22 @@ case ${1:-} in
     exit 0
     ;;
   --parts | --patches)
-    mode=${1#--}
-    source_resolve_debian_name
-    source_identify
-    series_load
+    Build[mode]=${1#--}
+    resolve_debian_name
+    source_identify Source
+    series_load Series Source
     if [[ $1 == --patches ]]; then patches_of_source >/dev/null; fi
-    "${1#--}_print"
+    "${1#--}_print" Series
     exit 0
     ;;
   --entries)
-    mode=entries
-    series_read
+    entries_print Series
     exit 0
     ;;
-  --config | --prefixes | --modules | --whole) mode=${1#--} ;;
+  --config | --prefixes | --modules | --whole) Build[mode]=${1#--} ;;
   --files)
     (($# >= 2)) || die 2 "--files: the target directory is missing: use --files DIR PATH..."
-    mode=files
+    Build[mode]=files
     ;;
   -h | --help)
     usage
@@ -110,100 +182,4 @@ case ${1:-} in
     ;;
   *) die 2 "unknown argument $1 (see --help)" ;;
 esac
-
-[[ ${KERNEL_LINK:-x} =~ ^[A-Za-z0-9][A-Za-z0-9._@+~-]*$ ]] || die 2 "KERNEL_LINK=$KERNEL_LINK: invalid name: use letters, digits and ._@-, and start with a letter or digit"
-if [[ $mode == kernel ]] && version_of_debian_kernel_name "$KERNEL" >/dev/null; then exec "$here/binary.sh" "${KERNEL_LINK:-$KERNEL}" "$KERNEL"; fi
-source_resolve_debian_name
-source_identify
-flavour=${KERNEL:-$(if [[ -n ${KERNEL_CONFIG:-} ]]; then echo custom; elif [[ $source_kind == debian ]]; then echo stock; else echo lab; fi)}
-known=$(flavour_names)
-[[ $'\n'$known$'\n' == *$'\n'"$flavour"$'\n'* ]] || is_custom_flavour "$flavour" ||
-  die 2 "KERNEL=$flavour: no such flavour; known: ${known//$'\n'/ }, and debian or debian-VERSION for Debian's unpatched kernel"
-[[ $mode-$flavour != config-stock ]] || die 2 "--config: KERNEL=stock uses Debian's configuration: use KERNEL=lab"
-[[ $mode-$flavour != whole-stock ]] || die 2 "--whole: KERNEL=stock has Debian's vmlinux: use KERNEL=lab"
-
-# Prints the cache key of a build: a hash of all its inputs, including these scripts.
-build_cache_key() {
-  {
-    printf '%s\n' "$flavour" "$source_id" "$compiler" "$module_flags"
-    if ((${#patches[@]})); then (cd / && sha256sum "${patches[@]}" | cut -c1-64); fi
-    # Without patches, build.json lists the fixes that the source contains.
-    if ((${#patches[@]} == 0)) && [[ -d $here/fixes ]]; then print_all_fix_files; fi
-    printf '%s' "${left_out_fixes[@]}"
-    list_fully_applied_parts
-    cat "${fragments[@]}" "$here/build.sh" "$here"/lib/*.sh
-    if [[ -d $here/probe ]]; then list_probe_sources | while IFS= read -r file; do cat "$file"; done; fi
-  } | short_sha256
-}
-
-main() {
-  local tool out
-  for tool in gcc:gcc make:make patch:patch sha256sum:coreutils jq:jq; do require_tool "${tool%:*}" "${tool#*:}"; done
-  series_load
-  # An unknown part is refused before Debian's archive is queried.
-  if [[ -n ${SERIES_END:-} && $mode =~ modules|whole|files ]]; then patch_count_through_part "$SERIES_END" >/dev/null; fi
-  source_choose_version
-  prepend_fixes_to_series
-  report_applied_fixes
-  select_config_fragments
-  compiler=$(gcc --version)
-  compiler=${compiler%%$'\n'*}
-  case $mode in
-    prefixes)
-      require_tool fsck.erofs erofs-utils
-      build_all_series_prefixes
-      return
-      ;;
-    modules | whole)
-      build_modules_variant
-      return
-      ;;
-    files)
-      export_patched_files "${@:2}"
-      return
-      ;;
-  esac
-  hash=$(build_cache_key)
-  select_minimal_build
-  out=$cache/$flavour-$hash
-  remove_if_damaged "$out"
-  if [[ $mode == config || ! -f $out/build.json ]]; then build "$out"; fi
-  link_kernel_dir "$out" "${KERNEL_LINK:-$flavour}"
-  record_request "${KERNEL_LINK:-$flavour}"
-  notice "$flavour is ready: $out"
-}
-
-build() { # DIR
-  require_cache_dir
-  [[ $(realpath -m "$cache") != *[[:space:]:]* ]] ||
-    die 2 "$cache_root: kbuild cannot work in a path with a space or a colon: set XDG_CACHE_HOME to another directory"
-  mkdir -p "$cache/work"
-  work=$cache/work/$flavour-$source_key
-  # Each flavour has its own lock. Flavours share only the unpacked source, which has a separate lock.
-  exec 9>"$work.lock"
-  if ! flock -w 1 9; then
-    notice "waiting for another kernel build to release the lock $work.lock"
-    flock 9
-  fi
-  if [[ $mode != config && -f $1/build.json ]]; then return; fi
-  obj=$work/obj
-  if [[ ! -d $work ]]; then require_free_space "$cache" 3; fi
-  mkdir -p "$work/log" "$cache/src"
-  set_compile_environment
-  if [[ $flavour == stock ]]; then
-    stock_build "$1"
-  else
-    source_prepare
-    series_apply
-    generate_config
-    if [[ $mode == config ]]; then
-      notice "$flavour is configured: $obj/.config"
-      exit 0
-    fi
-    compile_kernel_and_modules
-    if is_module OCFS2_FS; then probe_build kernel_make O2CB_SRC="$src/fs/ocfs2/cluster"; else rm -rf "$work/probe"; fi
-    write_kernel_dir "$1"
-  fi
-}
-
 main "$@"

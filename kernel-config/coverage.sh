@@ -45,7 +45,7 @@ done
 [[ -d $scratch/sum ]] || die 2 "$run: the run has no coverage counters for fs/ocfs2"
 
 source=$(jq -r .source.version "$kernel/build.json")
-# The directory name must match source_key in lib/source.sh.
+# The directory name must match the field `key` in lib/source.sh.
 pristine=${XDG_CACHE_HOME:-$HOME/.cache}/o2lab/kernel/src/debian-${source//[^A-Za-z0-9.+-]/_}
 [[ -d $pristine/fs/ocfs2 ]] || die 3 "$pristine: the unpatched source was not found: run \`make kernel\`"
 

@@ -45,7 +45,7 @@ find_kernel_image() {
 }
 
 advice_for_split_packages() {
-  if [[ $source_kind == binary && -z $built_tree ]]; then printf '; if the kernel has further packages or directories, give all of them, separated by commas'; fi
+  if [[ ${Source[kind]} == binary && -z $built_tree ]]; then printf '; if the kernel has further packages or directories, give all of them, separated by commas'; fi
 }
 
 # print_kernel_config VMLINUX: prints nothing if the configuration is neither in the kernel nor beside it.
@@ -122,9 +122,9 @@ complete_config_and_version() {
     if has_module gfs2 && has_module dlm; then echo CONFIG_GFS2_FS_LOCKING_DLM=y; fi
   fi >"$work/derived.config"
   cat "$work/derived.config" >>"$1"
-  if [[ $source_kind == debian ]]; then return; fi
+  if [[ ${Source[kind]} == debian ]]; then return; fi
   # A release such as 6.1.0-18-amd64 hides the stable update.
-  source_version=$(sed -nE '1,5s/^# Linux\S* ([0-9]+\.[0-9]\S*) Kernel Configuration$/\1/p' "$1")
-  source_version=${source_version:-$release}
-  source_base=$(major_minor_version "$source_version")
+  Source[version]=$(sed -nE '1,5s/^# Linux\S* ([0-9]+\.[0-9]\S*) Kernel Configuration$/\1/p' "$1")
+  Source[version]=${Source[version]:-$release}
+  Source[base]=$(major_minor_version "${Source[version]}" "${Source[path]}")
 }

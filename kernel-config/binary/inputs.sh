@@ -2,40 +2,42 @@
 # shellcheck shell=bash
 # Identifies the inputs of binary.sh, and unpacks the packages among them into the cache. No script of a package runs.
 
-# Sets the variables source_* of lib/source.sh as far as they are known before unpacking. Sorts the user's paths into
+# Sets the fields of Source (lib/source.sh) as far as they are known before unpacking. Sorts the user's paths into
 # package_files[], roots[] (files and directories to search for the image and the modules) and built_tree.
 identify_inputs() {
   local path
-  package_files=() roots=() built_tree='' recorded_version='' source_path='' release=''
+  package_files=() roots=() built_tree='' release=''
+  Source=([recorded]='' [path]='')
   if [[ ${inputs[0]} != /* ]]; then
     identify_debian_input
     return
   fi
-  source_kind=binary source_path=${inputs[0]}
+  Source[kind]=binary Source[path]=${inputs[0]}
   for path in "${inputs[@]}"; do classify_input "$path"; done
   if [[ -n $built_tree ]]; then
     ((${#inputs[@]} == 1)) || refuse 'a built tree cannot be combined with other files: give only the tree'
     check_tree_is_up_to_date
-    source_id=$(identify_built_tree | short_sha256)
+    Source[id]=$(identify_built_tree | short_sha256)
   else
-    source_id=$({ find -H "${package_files[@]}" "${roots[@]}" -xdev -xtype f \( -name '*.ko*' -o -name 'vmlinu*' -o -name '*config*' -o -name 'bzImage*' \
+    Source[id]=$({ find -H "${package_files[@]}" "${roots[@]}" -xdev -xtype f \( -name '*.ko*' -o -name 'vmlinu*' -o -name '*config*' -o -name 'bzImage*' \
       -o -name 'modules.*' \) -exec stat -L -c '%n %s %.9Z' {} + 2>/dev/null || true; } | sort | short_sha256)
     for path in "${package_files[@]}" "${roots[@]}"; do
-      if [[ -f $path ]]; then source_id+=$(stat -L -c ' %n %s %.9Z' "$path"); fi
+      if [[ -f $path ]]; then Source[id]+=$(stat -L -c ' %n %s %.9Z' "$path"); fi
     done
   fi
 }
 
 identify_debian_input() {
-  source_kind=debian source_update='' package_names=''
+  Source+=([kind]=debian [update]='' [package_names]='' [release]='')
   wanted_version=$(version_of_debian_kernel_name "${inputs[0]}") || refuse "not a version of Debian's kernel, such as debian-6.1.76-1"
   if is_recorded_linux_version "$wanted_version"; then
-    source_base=$wanted_version
-    source_choose_version
+    Source[base]=$wanted_version
+    source_choose_version Source
   else
-    identify_debian_kernel "$wanted_version"
+    identify_debian_kernel Source "$wanted_version"
   fi
-  source_id="debian $source_version $release" source_path=''
+  release=${Source[release]}
+  Source[id]="debian ${Source[version]} $release" Source[path]=''
 }
 
 is_deb() { [[ $(hex_at "$1" 0 4) == 213c6172 ]]; }
@@ -101,20 +103,19 @@ unpack_package_files() {
 }
 
 download_debian_input() {
-  local packages wanted_release=$release
+  local packages
   stage_begin fetch
   if [[ -z $release ]]; then
-    locate_source_version
-    load_package_names
-    release=$(generic_release)
-  elif [[ -z $package_names ]]; then
-    locate_debian_kernel "$source_version"
-    release=$wanted_release
+    locate_source_version Source
+    Source[package_names]=$(list_package_names Source)
+    release=$(generic_release "${Source[package_names]}" "${Source[version]}")
+  elif [[ -z ${Source[package_names]} ]]; then
+    locate_debian_kernel Source "${Source[version]}"
   fi
-  mapfile -t packages < <(list_image_packages)
+  mapfile -t packages < <(list_image_packages "${Source[package_names]}" "$release")
   ((${#packages[@]})) || refuse "Debian has no image package for $release: use another version"
-  debian_download "$store/files/0" "${packages[@]/%/=$source_version}"
-  stage_end "${packages[0]} $source_version"
+  debian_download "${Source[suite]}" "$store/files/0" "${packages[@]/%/=${Source[version]}}"
+  stage_end "${packages[0]} ${Source[version]}"
 }
 
 # Adds the unpacked packages to roots[].
@@ -124,9 +125,9 @@ unpack_inputs() {
     :
   elif ((${#package_files[@]})); then
     unpack_package_files
-  elif [[ $source_kind == debian && -z $release ]] && unpacked=$(grep -slxF -e "$source_version" "$cache"/stock/*/source-versions /dev/null); then
+  elif [[ ${Source[kind]} == debian && -z $release ]] && unpacked=$(grep -slxF -e "${Source[version]}" "$cache"/stock/*/source-versions /dev/null); then
     roots=("${unpacked%/*}")
-  elif [[ $source_kind == debian ]]; then
+  elif [[ ${Source[kind]} == debian ]]; then
     download_debian_input
   fi
   roots+=("$store"/files/*)

@@ -107,7 +107,7 @@ require_lab_features() {
     refuse "the modules of the kernel (lib/modules/$release) are missing$advice"
   fi
   printf -v entry '%s, ' "${missing[@]}"
-  refuse "the kernel $release lacks ${entry%, }${advice:-; use the generic kernel of this version, $source_version}"
+  refuse "the kernel $release lacks ${entry%, }${advice:-; use the generic kernel of this version, ${Source[version]}}"
 }
 
 # Distributions put the cluster file systems into separate packages, which are easy to forget.
@@ -171,7 +171,7 @@ install_binary_modules() {
   for name in $(list_module_names guest); do install_module "$1" "$name"; done
   cp "$all_modules"/modules.{builtin,builtin.modinfo,order} "$guest_modules/"
   if [[ -n $built_tree ]]; then add_probe_for_built_tree "$1"; fi
-  index_modules "$work/guest"
+  index_modules "$work/guest" "$release"
   create_modules_image "${guest_modules%/*}" "$1/modules.erofs"
 }
 

@@ -59,7 +59,8 @@ check_tree_is_up_to_date() {
 }
 
 add_probe_for_built_tree() { # DIR
+  local -A Build=([source]=Source [series]='' [work]=$work [src]='')
   has_module ocfs2 || return 0
-  probe_build run_in_clean_env make -C "$built_tree" O2CB_SRC="$(source_of_built_tree)/fs/ocfs2/cluster"
-  probe_install "$work/guest" "$1"
+  probe_build Build run_in_clean_env make -C "$built_tree" O2CB_SRC="$(source_of_built_tree)/fs/ocfs2/cluster"
+  probe_install "$work/guest" "$1" "$work" "$release"
 }

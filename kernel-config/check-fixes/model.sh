@@ -30,7 +30,7 @@ print_fixes_json() {
   for name in "${fix_names[@]}"; do
     number=${name%%-*} reviewed=false
     if has_review "$number"; then reviewed=true; fi
-    echo "$number $name ${fix_hashes[$number]} ${fix_states[$number]} ${fix_options[$number.needs]:--} $reviewed"
+    echo "$number $name ${fix_hashes[$number]} ${fix_states[$number]} ${FixOptions[$number.needs]:--} $reviewed"
   done | jq -Rn --arg checksums "$checksums" '
     ($checksums | split("\n") | map(split(" "))) as $sums
     | [inputs | split(" ") as [$number, $name, $hash, $state, $needs, $reviewed]

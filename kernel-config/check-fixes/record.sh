@@ -7,16 +7,18 @@ passed_file=$here/check-fixes/passed
 reviews_file=$here/check-fixes/reviews
 
 # list_fix_texts: prints "VERSION NUMBER FILE" for each fix that applies to each supported version.
-list_fix_texts() (
-  series_file=$here/patches/series FIXES=all patches=()
-  for source_base in $(debian_versions | sort -V); do
-    fixes_load
-    for file in "${fixes[@]}"; do
+list_fix_texts() {
+  local version fixes file name
+  local -A Source
+  for version in $(debian_versions | sort -V); do
+    Source=([kind]=debian [base]=$version)
+    fixes=$(list_fixes Source all)
+    while IFS= read -r file; do
       name=${file##*/}
-      echo "$source_base ${name%%-*} $file"
-    done
+      if [[ -n $name ]]; then echo "$version ${name%%-*} $file"; fi
+    done <<<"$fixes"
   done
-)
+}
 
 # fix_hash: hashes the distinct diffs of a fix, so that a new kernel version changes only the fixes that need another diff there.
 fix_hash() { # NAME
@@ -27,12 +29,12 @@ fix_hash() { # NAME
   LC_ALL=C awk -f "$here/check-fixes/changed_lines.awk" /dev/null "${files[@]}" | LC_ALL=C sort -u | short_sha256
 }
 
-# load_fix_states: sets fix_numbers[] in the order of fixes/series and, by number, fix_hashes[] and fix_states[]. A state is new,
-# changed, or the word in the file `passed`.
+# load_fix_states: sets fix_names[] and fix_numbers[] in the order of fixes/series and, by number, FixOptions[], fix_hashes[] and
+# fix_states[]. A state is new, changed, or the word in the file `passed`.
 load_fix_states() {
   local entry number hash state
   local -A recorded_hashes=() recorded_states=()
-  declare -gA fix_hashes=() fix_states=()
+  declare -gA FixOptions=() fix_hashes=() fix_states=()
   fix_numbers=()
   [[ -f $passed_file ]] || die 2 "$passed_file: no such file: restore it from git"
   while read -r number hash state _; do
@@ -40,7 +42,8 @@ load_fix_states() {
       die 2 "$passed_file: invalid line for fix $number: restore it from git, or remove it and run make check-fixes"
     recorded_hashes[$number]=$hash recorded_states[$number]=$state
   done < <(awk 'NF && !/^#/' "$passed_file")
-  read_fix_list
+  read_fix_list FixOptions
+  split_lines fix_names "${FixOptions[names]}"
   for entry in "${fix_names[@]}"; do
     number=${entry%%-*}
     fix_numbers+=("$number")

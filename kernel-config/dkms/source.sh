@@ -19,26 +19,25 @@ for library in common debian source series fixes; do
   # shellcheck source=/dev/null
   . "$here/lib/$library.sh"
 done
-unset SERIES SERIES_END
 recipe=$here/dkms
-cache_root=${XDG_CACHE_HOME:-${HOME:?set it, or XDG_CACHE_HOME}/.cache}/o2lab
-cache=$cache_root/kernel
-# The functions of lib/ use this name in their progress messages.
-flavour=dkms
+locate_cache
+set_stage_label dkms
+declare -A Source Series FixOptions
 
 # The build drops the fixes that do not apply to another source than the recorded one. A package must not lose them silently.
 require_all_fixes() { # FIX...
   local fix lost=''
   for fix; do
-    if [[ " ${fixes[*]} " != *" $fix "* ]]; then lost+=" $(fix_number "$fix")"; fi
+    if [[ " ${Series[fixes]//$'\n'/ } " != *" $fix "* ]]; then lost+=" $(fix_number "$fix")"; fi
   done
   [[ -z $lost || ${ALLOW_LOST_FIXES:-} == 1 ]] ||
-    die 3 "the fixes$lost do not apply to Linux $source_version: run make rebase KERNEL_SRC=$source_base@latest, or set ALLOW_LOST_FIXES=1 for a test build"
+    die 3 "the fixes$lost do not apply to Linux ${Source[version]}: run make rebase KERNEL_SRC=${Source[base]}@latest, or set ALLOW_LOST_FIXES=1 for a test build"
 }
 
-# write_patches DIR: writes the parts of patches[] that change fs/ocfs2, numbered in their order, and their list for apply-patches.
+# write_patches DIR: writes the parts of the patches that change fs/ocfs2, numbered in their order, and their list for apply-patches.
 write_patches() {
-  local patch outside needs number=100
+  local patches patch outside needs number=100
+  split_lines patches "${Series[patches]}"
   mkdir -p "$1"
   : >"$1/series"
   for patch in "${patches[@]}"; do
@@ -48,7 +47,7 @@ write_patches() {
     number=$((number + 1))
     awk '/^diff --git / { skips = $3 !~ "^a/fs/ocfs2/" } !skips' "$patch" >"$1/$number-${patch##*/}"
     if [[ $patch == "$here"/fixes/* ]]; then
-      needs=${fix_options[$(fix_number "$patch").needs]:-}
+      needs=${FixOptions[$(fix_number "$patch").needs]:-}
       echo "$number-${patch##*/} fix${needs:+ ${needs//,/ }}"
     else
       echo "$number-${patch##*/} series"
@@ -56,37 +55,39 @@ write_patches() {
   done
 }
 
-write_version() { # DIR
+write_version() { # DIR VERSION SET
   local wanted
-  source_identify
-  series_load
-  source_choose_version
-  wanted=("${fixes[@]}")
-  prepend_fixes_to_series
+  Source=([name]=$2) Series=([fix_set]=$3)
+  source_identify Source
+  series_load Series Source
+  if [[ -n ${Series[fixes]} ]]; then read_fix_list FixOptions; fi
+  source_choose_version Source
+  split_lines wanted "${Series[fixes]}"
+  prepend_fixes_to_series Series Source
   require_all_fixes "${wanted[@]}"
-  unpack_cluster_fs_sources
-  work=$scratch/$FIXES-$KERNEL_SRC
+  unpack_cluster_fs_sources Source
+  work=$scratch/$3-$2
   src=$work/src
   mkdir -p "$work/log" "$src/fs" "$work/server/fs" "$1/packaged/fs"
-  cp -r "$pristine/fs/ocfs2" "$src/fs/"
-  cp -r "$pristine/fs/ocfs2" "$work/server/fs/"
-  series_apply
+  cp -r "${Source[pristine]}/fs/ocfs2" "$src/fs/"
+  cp -r "${Source[pristine]}/fs/ocfs2" "$work/server/fs/"
+  series_apply Series Source "$work"
   cp -r "$src/fs/ocfs2" "$1/packaged/fs/"
   cp "$src/Documentation/filesystems/ocfs2-heartbeat.rst" "$out/"
   write_patches "$1/patches"
   # The script that patches a server's own source must arrive at the source that the lab tests.
   {
-    "$recipe/server/apply-patches" "$1" "$work/server" "$work/history" && diff -rq "$pristine/fs/ocfs2" "$work/history/0/fs/ocfs2" &&
+    "$recipe/server/apply-patches" "$1" "$work/server" "$work/history" && diff -rq "${Source[pristine]}/fs/ocfs2" "$work/history/0/fs/ocfs2" &&
       diff -rq "$src/fs/ocfs2" "$work/server/fs/ocfs2"
   } >"$work/log/server.log" ||
-    die 3 "a server could not patch Linux $source_version as the lab does: $(tail -n1 "$work/log/server.log")"
-  echo "$source_version" >"$1/base"
-  echo "$release-$FIXES-$(cat "$1"/patches/*.patch | short_sha256 | cut -c1-8)" >"$1/patch-set"
+    die 3 "a server could not patch Linux ${Source[version]} as the lab does: $(tail -n1 "$work/log/server.log")"
+  echo "${Source[version]}" >"$1/base"
+  echo "$release-$3-$(cat "$1"/patches/*.patch | short_sha256 | cut -c1-8)" >"$1/patch-set"
 }
 
-write_package() { # PACKAGE
-  local root=$out/$1 script lib=$out/$1/usr/lib/ocfs2-membership source=$out/$1/usr/src/ocfs2-membership-$release
-  for KERNEL_SRC in "${versions[@]}"; do write_version "$source/$KERNEL_SRC"; done
+write_package() { # PACKAGE SET
+  local root=$out/$1 version script lib=$out/$1/usr/lib/ocfs2-membership source=$out/$1/usr/src/ocfs2-membership-$release
+  for version in "${versions[@]}"; do write_version "$source/$version" "$version" "$2"; done
   cp "$recipe/Kbuild" "$source/"
   install -D -t "$lib" "$recipe"/server/{apply-patches,build-modules,make-modules,status}
   cp "$recipe/server/functions" "$lib/"
@@ -107,5 +108,5 @@ trap 'code=$?; rm -rf "$scratch"; report_unchecked_failure "$code"' EXIT
 release=$(dpkg-parsechangelog -l "$recipe/debian/changelog" -S Version)
 versions=("${@:2}")
 ((${#versions[@]})) || mapfile -t versions < <(grep '^[0-9]' "$recipe/versions")
-FIXES=core write_package ocfs2-membership-core-dkms
-FIXES=full write_package ocfs2-membership-dkms
+write_package ocfs2-membership-core-dkms core
+write_package ocfs2-membership-dkms full

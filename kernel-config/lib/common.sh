@@ -1,9 +1,19 @@
 # SPDX-License-Identifier: GPL-2.0-only
 # shellcheck shell=bash
-# Helpers for all scripts of kernel-config/: error messages, progress output, hashing and checks of the host.
+# Helpers for all scripts of kernel-config/: error messages, progress output, hashing and checks of the host. A script sets `here`
+# to the path of kernel-config/ before it sources this file. ../README.md describes how the libraries pass their data.
 
 # shellcheck source=/dev/null
 . "${BASH_SOURCE[0]%/*}/tool_output.sh"
+
+build_dir=${here%/*}/build
+cache_root='' cache=''
+
+# locate_cache: sets cache_root and cache. A script that needs no cache also runs without HOME.
+locate_cache() {
+  cache_root=${XDG_CACHE_HOME:-${HOME:?set it, or XDG_CACHE_HOME}/.cache}/o2lab
+  cache=$cache_root/kernel
+}
 
 # The source directories whose modules can be built without the rest of the kernel, as a regular expression.
 module_dirs='fs/ocfs2|fs/dlm|fs/gfs2'
@@ -48,23 +58,37 @@ format_ms_as_seconds() { # MS -> "12.3"
   printf '%d.%d' "$(($1 / 1000))" "$(($1 % 1000 / 100))"
 }
 
-stage_name=
-stage_start=0
+# The current stage belongs to the process, because the EXIT trap reports it.
+stage_label='' stage_name='' stage_start=0
+
+# set_stage_label LABEL: progress lines start with "kernel LABEL:".
+set_stage_label() { stage_label=$1; }
 
 stage_begin() {
   stage_name=$1
   stage_start=$(now_ms)
-  if [[ -t 1 ]]; then printf '\r\033[Kkernel %s: %s ...' "$flavour" "$stage_name"; fi
+  if [[ -t 1 ]]; then printf '\r\033[Kkernel %s: %s ...' "$stage_label" "$stage_name"; fi
 }
 
 stage_end() { # [DETAIL]
   clear_progress_line
-  printf 'kernel %s: %-8s %6s s%s\n' "$flavour" "$stage_name" \
+  printf 'kernel %s: %-8s %6s s%s\n' "$stage_label" "$stage_name" \
     "$(format_ms_as_seconds $(($(now_ms) - stage_start)))" "${1:+  $1}"
 }
 
 require_tool() { # TOOL PACKAGE
   command -v "$1" >/dev/null || die 3 "$1 is not installed; run: make deps (package $2)"
+}
+
+# split_lines ARRAY TEXT: a record stores a list as lines of text. A here-string would turn the empty list into one element.
+split_lines() { mapfile -t "$1" < <(printf '%s' "$2"); }
+
+join_lines() { printf '%s\n' "$@"; }
+
+copy_record() { # FROM TO
+  local -n from=$1 to=$2
+  local key
+  for key in "${!from[@]}"; do to["$key"]=${from[$key]}; done
 }
 
 # short_sha256: prints the first 12 digits of the SHA-256 of standard input.

@@ -41,6 +41,8 @@ print_as_utf8_with_lf() { # FILE: prints it as UTF-8 with LF after every line
   fi | LC_ALL=C sed -e '1s/^\xef\xbb\xbf//' -e 's/\r*$//' "${line_ends[@]}" -e "\$a\\"
 }
 
+is_pipe() { [[ $1 == - || $1 == /dev/* || -p $1 ]]; } # PATH
+
 # is_mail PATH: true if PATH is input for mail.sh (patches or mails), and not a series file.
 is_mail() {
   if [[ $1 == - || -d $1 || -p $1 ]]; then return; fi

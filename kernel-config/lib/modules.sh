@@ -3,72 +3,86 @@
 # Implements build.sh --modules, --whole and --files. --modules builds the modules with the series up to the end of a part and
 # optional extra patches, and reuses the vmlinux of the whole series. The result is a complete, bootable kernel directory.
 
-# select_module_patches: selects the patches for a build. Sets end to the number of patches up to the part SERIES_END, chosen[] to
-# these patches except the fixes in WITHOUT, and extra[] to the patches that PATCHES names.
+# select_module_patches SERIES SOURCE SELECTION: makes the record SELECTION a copy of the series that ends with the part SERIES_END,
+# lacks the fixes in WITHOUT, and has the patches that PATCHES names on top.
 select_module_patches() {
-  local all=("${patches[@]}") without given patch found
-  end=${#patches[@]} extra=()
-  if [[ -n ${SERIES_END:-} ]]; then end=$(patch_count_through_part "$SERIES_END"); fi
-  read -ra without <<<"${WITHOUT:-}"
-  patches=("${all[@]:0:end}")
-  fixes_remove "${without[@]}"
-  chosen=("${patches[@]}")
-  patches=("${all[@]}")
-  if [[ ${PATCHES:-} == *$'\n'* ]]; then mapfile -t given < <(grep . <<<"$PATCHES"); else read -ra given <<<"${PATCHES:-}"; fi
+  local -n series=$1 selection=$3
+  local end without given patch chosen Variant Extra=()
+  copy_record "$1" "$3"
+  if [[ -n ${series[last_part]} ]]; then
+    end=$(patch_count_through_last_part "$1")
+    series_truncate "$3" "$end"
+  fi
+  if [[ ${series[last_part]} == none ]]; then selection[left_out]=; fi
+  read -ra without <<<"${series[without]}"
+  fixes_remove "$3" "$2" "${without[@]}"
+  split_lines chosen "${selection[patches]}"
+  if [[ ${series[extra]} == *$'\n'* ]]; then mapfile -t given < <(grep . <<<"${series[extra]}"); else read -ra given <<<"${series[extra]}"; fi
   for patch in "${given[@]}"; do
-    find_patch_variant "$(realpath "$patch")" || die 2 "PATCHES: no such patch: $patch"
-    if [[ -n $found ]] && ! is_same_file_as_any "$found" "${chosen[@]}"; then extra+=("$found"); fi
+    find_patch_variant Variant "$2" "$(realpath "$patch")" || die 2 "PATCHES: no such patch: $patch"
+    if [[ -n $Variant ]] && ! is_same_file_as_any "$Variant" "${chosen[@]}"; then Extra+=("$Variant"); fi
   done
-  convert_patches extra
+  convert_patches Extra
+  selection[patches]=$(join_lines "${chosen[@]}" "${Extra[@]}")
+  selection[on_top]=${#Extra[@]}
 }
 
-build_modules_variant() {
-  local all=("${patches[@]}") end extra chosen full
-  select_module_patches
-  [[ -n ${KERNEL_LINK:-} && $KERNEL_LINK != "$flavour" ]] ||
-    die 2 "--$mode: set KERNEL_LINK to a new name, so that this kernel does not replace $flavour"
+build_modules_variant() { # BUILD
+  local -n build=$1
+  local -n series=${build[series]}
+  local mode=${build[mode]} link=${build[link]} all selected dir
+  local -A Selection=() VariantBuild=()
+  select_module_patches "${build[series]}" "${build[source]}" Selection
+  [[ -n $link && $link != "${build[flavour]}" ]] ||
+    die 2 "--$mode: set KERNEL_LINK to a new name, so that this kernel does not replace ${build[flavour]}"
+  split_lines all "${series[patches]}"
+  split_lines selected "${Selection[patches]}"
   if [[ $mode == modules ]]; then
-    if ((${#all[@]})); then require_swappable_patches "${all[@]}"; fi
-    if ((${#extra[@]})); then require_only_module_changes "${extra[@]}"; fi
-    hash=$(build_cache_key)
-    select_minimal_build
-    full=$cache/$flavour-$hash
-    if [[ ! -f $full/build.json ]]; then build "$full"; fi
-    vmlinux_from=$full
+    require_swappable_patches modules "${all[@]}"
+    require_only_module_changes "${selected[@]:${#selected[@]}-Selection[on_top]}"
+    build[hash]=$(build_cache_key "$1")
+    select_minimal_build "$1"
+    build_kernel "$1"
   fi
-  series_used=$end patches_on_top=${#extra[@]}
-  if [[ ${SERIES_END:-} == none ]]; then left_out_fixes=(); fi
-  patches=("${chosen[@]}" "${extra[@]}")
+  copy_record "$1" VariantBuild
+  VariantBuild[series]=Selection
   if [[ $mode == whole ]]; then
-    hash=$(build_cache_key)
-  elif ((${#chosen[@]} < ${#all[@]} || ${#extra[@]})); then
-    set_prefix_cache_key "${all[@]:end}"
-    select_minimal_build
+    VariantBuild[hash]=$(build_cache_key VariantBuild)
+  else
+    VariantBuild[vmlinux_from]=$(kernel_dir "$1")
+    if ((${#selected[@]} < ${#all[@]} || Selection[on_top])); then
+      VariantBuild[hash]=$(prefix_cache_key VariantBuild "${all[@]:Selection[length]}")
+      select_minimal_build VariantBuild
+    fi
   fi
-  remove_if_damaged "$cache/$flavour-$hash"
-  if [[ ! -f $cache/$flavour-$hash/build.json ]]; then build "$cache/$flavour-$hash"; fi
-  link_kernel_dir "$cache/$flavour-$hash" "$KERNEL_LINK"
-  rm -f "$build_dir/requests/$KERNEL_LINK"
-  notice "$KERNEL_LINK is ready: $cache/$flavour-$hash"
+  dir=$(kernel_dir VariantBuild)
+  remove_if_damaged "$dir"
+  build_kernel VariantBuild
+  link_kernel_dir "$dir" "$link"
+  rm -f "$build_dir/requests/$link"
+  notice "$link is ready: $dir"
 }
 
 # export_patched_files: copies the source files PATH... to DIR, with the selected patches applied. A path that does not exist in the
 # source is skipped.
-export_patched_files() { # DIR PATH...
-  local out=$1 end extra chosen patch path work
-  shift
-  select_module_patches
-  patches=("${chosen[@]}" "${extra[@]}")
+export_patched_files() { # BUILD DIR PATH...
+  local -n build=$1
+  local -n source=${build[source]}
+  local out=$2 work=$2.work touched path from
+  local -A Selection=()
+  shift 2
+  select_module_patches "${build[series]}" "${build[source]}" Selection
   require_cache_dir
-  prepare_source_for_patch_check
-  if [[ $source_kind == debian && $(printf '%s\n' "$@" | grep -cvE "^($module_dirs)/") != 0 ]]; then
-    ensure_source_unpacked "$cache/src/$source_key"
+  prepare_source_for_patch_check "${build[source]}" "${Selection[file]}" "${build[flavour]}"
+  if [[ ${source[kind]} == debian && $(printf '%s\n' "$@" | grep -cvE "^($module_dirs)/") != 0 ]]; then
+    unpack_whole_source "${build[source]}"
   fi
-  work=$out.work
   mkdir -p "$work/log" "$out"
-  apply_series_in_staging_dir "$work/stage"
+  apply_series_in_staging_dir Selection "${build[source]}" "$work"
+  touched=$'\n'$(paths_touched_by_series Selection)$'\n'
   for path; do
-    if [[ " ${touched[*]} " == *" $path "* ]]; then sync_file_if_changed "$work/stage/$path" "$out/$path"; else sync_file_if_changed "$pristine/$path" "$out/$path"; fi
+    if [[ $touched == *$'\n'"$path"$'\n'* ]]; then from=$work/stage; else from=${source[pristine]}; fi
+    sync_file_if_changed "$from/$path" "$out/$path"
   done
   rm -rf "$work"
 }
@@ -81,24 +95,25 @@ is_same_file_as_any() { # FILE FILE...
   return 1
 }
 
-# Prints the number of patches from the start of the series to the end of the part NAME.
-patch_count_through_part() { # NAME
-  local i
-  if [[ $1 == none ]]; then
+# Prints the number of patches from the start of the series to the end of the part that SERIES_END names.
+patch_count_through_last_part() { # SERIES
+  local -n series=$1
+  local name=${series[last_part]} i
+  if [[ $name == none ]]; then
     echo 0
     return
   fi
-  for i in "${!part_names[@]}"; do
-    if [[ ${part_names[i]} == "$1" ]]; then
-      echo "${part_ends[i]}"
+  for ((i = 1; i <= series[part_count]; i++)); do
+    if [[ ${series[$i.name]} == "$name" ]]; then
+      echo "${series[$i.end]}"
       return
     fi
   done
-  if [[ $1 == fixes ]]; then
-    echo "$fixes_end"
+  if [[ $name == fixes ]]; then
+    echo "${series[fixes_end]}"
     return
   fi
-  die 2 "SERIES_END=$1: $(series_label) has no such part; there are: none ${fixes[0]:+fixes }${part_names[*]}"
+  die 2 "SERIES_END=$name: $(series_label "${series[file]}") has no such part; there are: none ${series[fixes]:+fixes }${series[part_names]}"
 }
 
 # Exits if a patch changes a file outside the modules. The reused vmlinux would not contain that change.

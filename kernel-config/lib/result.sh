@@ -1,37 +1,41 @@
 # SPDX-License-Identifier: GPL-2.0-only
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2030,SC2031  # the key "file" of a record is not the loop variable
 # Writes the kernel directory that the lab boots from. The directory is written under a temporary name and then renamed, so that
 # it is either complete or absent.
 
-write_kernel_dir() { # DIR
+write_kernel_dir() { # BUILD DIR
+  local -n build=$1
+  local partial=$2.part
   stage_begin result
-  local partial=$1.part
   rm -rf "$partial"
   mkdir -p "$partial"
-  install_vmlinux "$partial"
-  install_modules "$partial"
-  cp "$obj/.config" "$partial/config"
-  if is_custom_flavour "$flavour"; then cp "$work/config-changes" "$partial/"; fi
-  finish_kernel_dir "$1"
+  install_vmlinux "$partial" "${build[obj]}" "${build[vmlinux_from]}"
+  build[release]=$(<"${build[obj]}/include/config/kernel.release")
+  install_modules "$partial" "$1"
+  cp "${build[obj]}/.config" "$partial/config"
+  if is_custom_flavour "${build[flavour]}"; then cp "${build[work]}/config-changes" "$partial/"; fi
+  finish_kernel_dir "$@"
 }
 
 # finish_kernel_dir: adds the files that all flavours have, and renames the directory to its final name.
-finish_kernel_dir() { # DIR
-  local partial=$1.part
-  printf "%s\n" "$release" >"$partial/release"
+finish_kernel_dir() { # BUILD DIR
+  local -n build=$1
+  local partial=$2.part
+  printf "%s\n" "${build[release]}" >"$partial/release"
   # The warnings cover only the files that this build had to compile.
-  { grep -F ': warning: ' "$work/log/compile.log" || true; } >"$partial/warnings"
-  print_build_json "$partial" >"$partial/build.json"
-  if is_custom_flavour "$flavour"; then complete_custom_build_json "$partial/build.json"; fi
-  rm -rf "$1"
-  mv "$partial" "$1"
-  stage_end "$1"
+  { grep -F ': warning: ' "${build[work]}/log/compile.log" || true; } >"$partial/warnings"
+  print_build_json "$1" "$partial" >"$partial/build.json"
+  if is_custom_flavour "${build[flavour]}"; then complete_custom_build_json "$1" "$partial/build.json"; fi
+  rm -rf "$2"
+  mv "$partial" "$2"
+  stage_end "$2"
 }
 
-install_vmlinux() { # DIR
+install_vmlinux() { # DIR OBJ VMLINUX_FROM
+  local obj=$2 vmlinux_from=$3
   if [[ -n $vmlinux_from ]]; then
     ln "$vmlinux_from/vmlinux" "$vmlinux_from/vmlinux.debug" "$1/"
-    if is_kasan; then ln "$vmlinux_from/bzImage" "$1/"; fi
+    if is_kasan "$obj"; then ln "$vmlinux_from/bzImage" "$1/"; fi
     return
   fi
   # crash(8) reads all exception stacks, and aborts at those that this configuration lacks (machine check, #VC). It finds the
@@ -39,19 +43,20 @@ install_vmlinux() { # DIR
   objcopy --strip-symbol=cpu_tss_rw "$obj/vmlinux" "$1/vmlinux.debug"
   # Symbols would only slow down the boot. The PVH note is in a loaded segment, so strip keeps it.
   strip -s -o "$1/vmlinux" "$obj/vmlinux"
-  if is_kasan; then cp "$obj/arch/x86/boot/bzImage" "$1/"; fi
+  if is_kasan "$obj"; then cp "$obj/arch/x86/boot/bzImage" "$1/"; fi
 }
 
-install_modules() { # DIR
+install_modules() { # DIR BUILD
+  local -n build=$2
+  local work=${build[work]} obj=${build[obj]} release=${build[release]} vmlinux_from=${build[vmlinux_from]}
   local mods=$1/.mods log=$work/log/install.log file
-  release=$(<"$obj/include/config/kernel.release")
-  run_with_log "$log" kernel_make INSTALL_MOD_PATH="$mods" INSTALL_MOD_STRIP=1 modules_install ||
-    die 3 "modules_install failed: $(tool_error) (log $log)"
+  run_with_log "$log" kernel_make "$2" INSTALL_MOD_PATH="$mods" INSTALL_MOD_STRIP=1 modules_install ||
+    die 3 "modules_install failed: $(tool_error "${build[src]}") (log $log)"
   rm -f "$mods/lib/modules/$release/build" "$mods/lib/modules/$release/source"
-  for file in $(list_file_system_modules); do
+  for file in $(list_file_system_modules "$obj"); do
     [[ -f $mods/lib/modules/$release/kernel/$file ]] || die 4 "the build did not produce $file (log $work/log/compile.log)"
   done
-  probe_install "$mods" "$1"
+  probe_install "$mods" "$1" "$work" "$release"
   create_modules_image "$mods/lib/modules" "$1/modules.erofs"
   # Keep the modules with symbols and line numbers, for decoding an oops.
   (cd "$mods/lib/modules/$release/kernel" && find fs -name "*.ko") | while IFS= read -r file; do
@@ -62,13 +67,13 @@ install_modules() { # DIR
       cp "$obj/$file" "$1/modules/$file"
     fi
   done
-  install_gcov_files "$1"
+  install_gcov_files "$1" "$obj" "${build[src]}"
   rm -rf "$mods"
 }
 
 # Copies the files that gcov needs in addition to the counters of a run: the .gcno files and their sources.
-install_gcov_files() { # DIR
-  local file
+install_gcov_files() { # DIR OBJ SRC
+  local obj=$2 src=$3 file
   (cd "$obj" && find fs -name "*.gcno") | while IFS= read -r file; do
     mkdir -p "$1/coverage/${file%/*}"
     cp "$obj/$file" "$1/coverage/$file"
@@ -76,7 +81,7 @@ install_gcov_files() { # DIR
   done
 }
 
-index_modules() { run_captured depmod -b "$1" "$release" || die 3 "depmod failed: $(tool_error)"; } # ROOT
+index_modules() { run_captured depmod -b "$1" "$2" || die 3 "depmod failed: $(tool_error)"; } # ROOT RELEASE
 
 # create_modules_image DIR IMAGE: creates a reproducible EROFS image of DIR.
 create_modules_image() {
@@ -85,15 +90,21 @@ create_modules_image() {
     die 3 "mkfs.erofs failed: $(tool_error)"
 }
 
-print_build_json() { # DIR
-  jq -n --arg flavour "$flavour" --arg hash "$hash" --arg release "$release" \
-    --arg kind "$source_kind" --arg path "$source_path" --arg base "$source_base" --arg version "$source_version" \
-    --argjson memory_mib "$(min_memory_mib)" --arg recorded "$recorded_version" --arg series "$series_file" --arg compiler "$compiler" \
-    --arg without "${omitted_fixes[*]:-}" --arg not_built "${not_built:-}" --arg deferred "$deferred_dir" \
-    --arg parts "$(list_fully_applied_parts)" --arg found_parts "$(parts_in_source "$src")" \
-    --arg present_fixes "$(list_present_fixes)" --arg unapplied_fixes "$(list_fixes_if_unpatched)" \
-    --rawfile changed_files <(list_files_of_user_patches) --arg left_out "$(printf '%s\n' "${left_out_fixes[@]}")" \
-    --rawfile patches <(list_patch_origins) --arg fragments "$(list_checksums "${fragments[@]}")" --arg modules "$(list_build_ids "$1")" \
+print_build_json() { # BUILD DIR
+  local -n build=$1
+  local -n source=${build[source]} series=${build[series]}
+  local patches fragments
+  split_lines patches "${series[patches]}"
+  split_lines fragments "${build[fragments]}"
+  jq -n --arg flavour "${build[flavour]}" --arg hash "${build[hash]}" --arg release "${build[release]}" \
+    --arg kind "${source[kind]}" --arg path "${source[path]}" --arg base "${source[base]}" --arg version "${source[version]}" \
+    --argjson memory_mib "$(min_memory_mib "${build[obj]}")" --arg recorded "${source[recorded]}" --arg series "${series[file]}" \
+    --arg compiler "${build[compiler]}" --arg without "${series[omitted]}" --arg not_built "${build[not_built]:-}" --arg deferred "${build[deferred_dir]}" \
+    --arg parts "$(list_fully_applied_parts "${build[series]}")" --arg found_parts "$(parts_in_source "${build[src]}")" \
+    --arg present_fixes "$(list_present_fixes "${build[source]}" "${build[work]}")" \
+    --arg unapplied_fixes "$(list_fixes_if_unpatched "${build[series]}" "${build[source]}")" \
+    --rawfile changed_files <(list_files_of_user_patches "${patches[@]}") --arg left_out "${series[left_out]}" \
+    --rawfile patches <(list_patch_origins "${patches[@]}") --arg fragments "$(list_checksums "${fragments[@]}")" --arg modules "$(list_build_ids "$2")" \
     'def lines: split("\n") - [""];
     def rows: lines[] / "\t";
     [$patches | rows | {name: .[2], sha256: .[1], origin: .[0]}] as $patches |
@@ -117,7 +128,7 @@ list_checksums() { # FILE...: prints "SHA256<TAB>NAME"
   if (($#)); then sha256sum -z -- "$@" | LC_ALL=C sed -zE 's,^(.{64})  (.*/)?,\1\t,' | tr '\0' '\n'; fi
 }
 
-# list_patch_origins: prints the origin (fixes, membership, planted or other), checksum and name of each patch in patches[]. The
+# list_patch_origins PATCH...: prints the origin (fixes, membership, planted or other), checksum and name of each patch. The
 # origin is derived from the contents of the patch and not from its path, because builds with identical patches share one cache
 # entry and one build.json.
 list_patch_origins() {
@@ -128,21 +139,21 @@ list_patch_origins() {
       origins[${sum#\\}]=${directory/patches/membership}
     done < <(find "$here/$directory/" -name '*.patch' -exec sha256sum {} + 2>/dev/null)
   done
-  list_checksums "${patches[@]}" | while IFS=$'\t' read -r sum patch; do
+  list_checksums "$@" | while IFS=$'\t' read -r sum patch; do
     printf '%s\t%s\t%s\n' "${origins[$sum]:-other}" "$sum" "$patch"
   done
 }
 
-list_files_of_user_patches() {
-  local origin i=0
+list_files_of_user_patches() { # PATCH...
+  local patches=("$@") origin i=0
   while read -r origin _; do
     if [[ $origin != @(fixes|membership) ]]; then touched_paths "${patches[i]}"; fi
     i=$((i + 1))
-  done < <(list_patch_origins) | LC_ALL=C sort -u
+  done < <(list_patch_origins "${patches[@]}") | LC_ALL=C sort -u
 }
 
-# min_memory_mib: prints the minimum memory of a node for this kernel in MiB, or 0 if the kernel has no special requirement.
-min_memory_mib() { if [[ -f ${obj:-}/.config ]] && is_kasan; then echo 512; else echo 0; fi; }
+# min_memory_mib OBJ: prints the minimum memory of a node for this kernel in MiB, or 0 if the kernel has no special requirement.
+min_memory_mib() { if [[ -f $1/.config ]] && is_kasan "$1"; then echo 512; else echo 0; fi; }
 
 build_id() { # FILE
   readelf -n "$1" 2>/dev/null | sed -n 's/^ *Build ID: //p'
@@ -164,21 +175,23 @@ link_kernel_dir() { # DIR NAME
   mv -T "$link.part.$$" "$link"
 }
 
-# record_request NAME: stores the variables of a build that the user has requested. o2lab repeats the build with them before each run
+# record_request BUILD NAME: stores the variables of a build that the user has requested. o2lab repeats the build with them before each run
 # (runner/src/kernel/build_request.h). A kernel from the user's own source or configuration becomes the default of those runs.
 record_request() {
-  local directory=$build_dir/requests source=${KERNEL_SRC:-} series=${SERIES:-} previous=stock next
+  local -n build=$1
+  local -n source=${build[source]} series=${build[series]}
+  local directory=$build_dir/requests kernel_src=${source[name]} series_name=${series[name]} previous=stock next
   # A link with a name of its own keeps one particular build, such as the baseline of a comparison.
-  if [[ -n ${O2LAB_ON_DEMAND:-} || $1 != "$flavour" ]]; then return; fi
-  if [[ $source_kind != debian ]]; then source=$source_path; elif [[ -n $source_update ]]; then source=$source_base@$source_version; fi
-  if [[ $series == - || $series == /dev/* || -p $series ]]; then series=$series_file; elif [[ -n $series && $series != none ]]; then series=$(realpath -s "$series"); fi
+  if [[ -n ${O2LAB_ON_DEMAND:-} || $2 != "${build[flavour]}" ]]; then return; fi
+  if [[ ${source[kind]} != debian ]]; then kernel_src=${source[path]}; elif [[ -n ${source[update]} ]]; then kernel_src=${source[base]}@${source[version]}; fi
+  if is_pipe "$series_name"; then series_name=${series[file]}; elif [[ ${series_name:-none} != none ]]; then series_name=$(realpath -s "$series_name"); fi
   mkdir -p "$directory"
-  printf '%s\n' "KERNEL=$flavour" "KERNEL_SRC=$source" "SERIES=$series" "FIXES=${FIXES:-}" >"$directory/.$$"
-  mv "$directory/.$$" "$directory/$1"
+  printf '%s\n' "KERNEL=${build[flavour]}" "KERNEL_SRC=$kernel_src" "SERIES=$series_name" "FIXES=${series[fix_set]}" >"$directory/.$$"
+  mv "$directory/.$$" "$directory/$2"
   if [[ -f $build_dir/default-kernel ]]; then previous=$(<"$build_dir/default-kernel"); fi
-  case $source_kind/$1 in
+  case ${source[kind]}/$2 in
     */custom-*) next=$previous ;;
-    */stock | */custom | tree/* | tarball/*) next=$1 ;;
+    */stock | */custom | tree/* | tarball/*) next=$2 ;;
     */"$previous") next=stock ;;
     *) next=$previous ;;
   esac

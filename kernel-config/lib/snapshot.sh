@@ -10,8 +10,10 @@ snapshot_name=${snapshot_url/:\/\/*@/://}
 # The seconds for which a query waits for a reply. Many networks drop all traffic to hosts other than their mirror.
 snapshot_timeout=20
 
-announce_snapshot_query() {
-  if [[ -z ${snapshot_announced:-} ]]; then notice "querying Debian's snapshot archive for Linux $source_base, with a timeout of $snapshot_timeout s"; fi
+snapshot_announced=''
+
+announce_snapshot_query() { # VERSION
+  if [[ -z $snapshot_announced ]]; then notice "querying Debian's snapshot archive for Linux $1, with a timeout of $snapshot_timeout s"; fi
   snapshot_announced=yes
 }
 
@@ -29,19 +31,21 @@ snapshot_get() {
 
 # snapshot_query PATH FILTER: prints the results of a query through a jq filter. Prints nothing for an unknown package or version.
 snapshot_query() (
+  local reply_file results
   reply_file=$(mktemp)
-  trap 'rm -f "$reply_file"' EXIT
+  # shellcheck disable=SC2064  # expand now: the local variable may be gone when the trap runs
+  trap "rm -f ${reply_file@Q}" EXIT
   snapshot_get "mr/$1" "$reply_file" || exit 0
   results=$(jq -r ".result[] | $2" "$reply_file" 2>&1) || die 3 "$snapshot_name/mr/$1: the reply is not the expected JSON: ${results##*$'\n'}"
   if [[ -n $results ]]; then echo "$results"; fi
 )
 
-# Prints "NAME VERSION" for each package that was built from source_version. A newer kernel for an old Debian release has the Linux
-# version in the name of its source package.
+# snapshot_list_packages VERSION PACKAGE_VERSION: prints "NAME VERSION" for each package that was built from that source. A newer
+# kernel for an old Debian release has the Linux version in the name of its source package.
 snapshot_list_packages() {
-  local source
-  for source in linux "linux-$source_base"; do
-    snapshot_query "package/$source/$source_version/binpackages" '"\(.name) \(.version)"' || exit
+  local package
+  for package in linux "linux-$1"; do
+    snapshot_query "package/$package/$2/binpackages" '"\(.name) \(.version)"' || exit
   done
 }
 

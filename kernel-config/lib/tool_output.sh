@@ -27,13 +27,14 @@ host_error() { grep_tool_output -m1 -E "^[^|]*($host_error_pattern)"; }
 
 shows_host_error() { host_error >/dev/null; }
 
-# Prints one line with the error in tool_output. The last line of a tool usually reports only that the tool has failed.
+# tool_error [DIR]: prints one line with the error in tool_output, with paths relative to DIR. The last line of a tool usually
+# reports only that the tool has failed.
 tool_error() {
   local text
   text=$(host_error ||
     grep_tool_output -m1 -E ': (fatal )?error: |: Error: |^ERROR: |undefined reference|: syntax error|: ((command )?not found|Permission denied)$' ||
     print_unrecognised_error)
-  if [[ -n ${src:-} ]]; then text=${text//"$src/"/}; fi
+  if [[ -n ${1:-} ]]; then text=${text//"$1/"/}; fi
   printf '%s' "${text:-the tool has printed no error}"
 }
 

@@ -47,7 +47,7 @@ request_test_run() { echo "  no test results yet; before sending, run: $1" >>"$w
 # print_fix_test_results: prints the results of `o2lab repro` for the bug of the fix, or else the results of `o2lab run` for its
 # case, or else those that `make check-fixes` has recorded.
 print_fix_test_results() { # NUMBER
-  local text bug=${fix_options[$1.bug]:-} reason=${fix_options[$1.comment]:-}
+  local text bug=${FixOptions[$1.bug]:-} reason=${FixOptions[$1.comment]:-}
   if [[ -z $bug ]]; then
     echo "No reproducer${reason:+ ($reason)}." | wrap_evidence
     return

@@ -36,7 +36,7 @@ schedule_posting() { # POSTING
   if [[ -n ${is_scheduled[$1]:-} ]]; then return; fi
   is_scheduled[$1]=yes
   for key in ${members[$1]}; do
-    earlier="${fix_options[$key.needs]:-},${fix_options[$key.after]:-}"
+    earlier="${FixOptions[$key.needs]:-},${FixOptions[$key.after]:-}"
     for earlier in ${earlier//,/ }; do
       if [[ -v posting_of[$earlier] ]]; then schedule_posting "${posting_of[$earlier]}"; fi
     done
@@ -54,10 +54,10 @@ plan_postings() {
     candidates+=("${file#*-}")
   done
   for patch in "${patches[@]:0:fixes_end}"; do
-    key=$(fix_number "$patch") group=${fix_options[$key.group]:-}
+    key=$(fix_number "$patch") group=${FixOptions[$key.group]:-}
     [[ -z $group || " ${candidates[*]} " == *" $group "* ]] ||
       die 2 "$here/fixes/series: fix $key: group=$group has no cover letter: write $here/posting/groups/NN-$group.txt"
-    add_to_posting "$key" "$patch" "${group:-$key}" "${fix_options[$key.upstream]:-ready}"
+    add_to_posting "$key" "$patch" "${group:-$key}" "${FixOptions[$key.upstream]:-ready}"
     if [[ -z $group ]]; then candidates+=("$key"); fi
   done
   for patch in "${patches[@]:fixes_end}"; do add_to_posting "series-$(fix_number "$patch")" "$patch" series series; done

@@ -18,7 +18,7 @@ create_posting_tree() {
   declare -gA subjects=() files_of=()
   sent=()
   mkdir "$work/diffs"
-  copy_files_to_staging_dir "$work/tree" "${patches[@]}"
+  copy_files_to_staging_dir "${Source[pristine]}" "$work/tree" "${patches[@]}"
   git_in_posting_tree init -q
   git_in_posting_tree add -A
   git_in_posting_tree commit -q -m source
@@ -27,7 +27,7 @@ create_posting_tree() {
     subjects[$key]=$(subject_of "${patch_of[$key]}")
     files_of[$key]=$(touched_paths "${patch_of[$key]}")
     git_in_posting_tree apply --index --whitespace=nowarn "${patch_of[$key]}" 2>"$work/log" ||
-      die 3 "${patch_of[$key]##*/} does not apply to Linux $source_version ($(head -n1 "$work/log")): run make rebase with the same KERNEL_SRC"
+      die 3 "${patch_of[$key]##*/} does not apply to Linux ${Source[version]} ($(head -n1 "$work/log")): run make rebase with the same KERNEL_SRC"
     dropped_tags='Signed-off-by: '
     if [[ $(group_field "${posting_of[$key]}" Prefix) == *RFC* ]]; then dropped_tags+='|Cc: <?stable@'; fi
     { echo "${subjects[$key]}"; sed -En "/^---\$/q; /^($dropped_tags)/d; /^\$/,\$p" "${patch_of[$key]}"; } |
@@ -56,7 +56,7 @@ diffs_apply_to_source() { # KEY...
 find_prerequisites() { # KEY...
   local i key files='' needed=' ' applies_alone=no
   prerequisites=()
-  for key; do needed+="${fix_options[$key.needs]:-} " files+=$'\n'${files_of[$key]}; done
+  for key; do needed+="${FixOptions[$key.needs]:-} " files+=$'\n'${files_of[$key]}; done
   if diffs_apply_to_source "$@"; then applies_alone=yes; fi
   for ((i = ${#sent[@]} - 1; i >= 0; i--)); do
     key=${sent[i]}
@@ -65,7 +65,7 @@ find_prerequisites() { # KEY...
       if diffs_apply_to_source "${sent[@]:0:i}" "${prerequisites[@]}" "$@"; then continue; fi
     fi
     prerequisites=("$key" "${prerequisites[@]}")
-    needed+="${fix_options[$key.needs]:-} " files+=$'\n'${files_of[$key]} applies_alone=no
+    needed+="${FixOptions[$key.needs]:-} " files+=$'\n'${files_of[$key]} applies_alone=no
     if diffs_apply_to_source "${prerequisites[@]}" "$@"; then applies_alone=yes; fi
   done
   git_in_posting_tree reset -q --hard

@@ -26,9 +26,8 @@ TEXT
   exit 2
 fi
 
-cache_root=${XDG_CACHE_HOME:-${HOME:?set it, or XDG_CACHE_HOME}/.cache}/o2lab
-cache=$cache_root/kernel
-flavour=posting
+locate_cache
+set_stage_label posting
 results=${RESULTS:-${here%/*}/results}
 out=$(realpath -m "${POSTING:-${here%/*}/build/posting}")
 mails_only=${1:-}
@@ -52,8 +51,8 @@ check_security_field() { # GROUP_FILE
 # Prints the base of the posting: for readers, and in the form of `git format-patch --base`.
 print_base() {
   local key
-  printf 'Based on Linux %s' "${source_version%%-[0-9]*}"
-  if [[ $source_kind == debian ]]; then printf " (from Debian's package %s)" "$source_version"; fi
+  printf 'Based on Linux %s' "${Source[version]%%-[0-9]*}"
+  if [[ ${Source[kind]} == debian ]]; then printf " (from Debian's package %s)" "${Source[version]}"; fi
   if ((${#prerequisites[@]})); then printf ' and:\n\n'; else printf '.\n'; fi
   for key in "${prerequisites[@]}"; do printf '  %s\n' "${subjects[$key]}"; done
   if [[ -n $base_commit ]]; then printf '\nbase-commit: %s\n' "$base_commit"; elif ((${#prerequisites[@]})); then echo; fi
@@ -90,21 +89,21 @@ write_mails() {
 }
 
 list_recipients() { # [--nol] MAIL...: --nol omits the mailing lists
-  (cd "$pristine" && perl scripts/get_maintainer.pl --no-tree --nogit --nogit-fallback --nofixes --roles "$@") ||
-    die 3 "get_maintainer.pl of $pristine fails"
+  (cd "${Source[pristine]}" && perl scripts/get_maintainer.pl --no-tree --nogit --nogit-fallback --nofixes --roles "$@") ||
+    die 3 "get_maintainer.pl of ${Source[pristine]} fails"
 }
 
 write_checkpatch_and_recipients() {
   local mail mails=() ignore=()
   # Without git history, checkpatch cannot look up commit IDs.
-  if [[ ! -e $pristine/.git ]]; then ignore=(--ignore UNKNOWN_COMMIT_ID); fi
+  if [[ ! -e ${Source[pristine]}/.git ]]; then ignore=(--ignore UNKNOWN_COMMIT_ID); fi
   for mail in "$dir"/*.patch; do
     if [[ $mail == */0000-cover-letter.patch ]]; then continue; fi
     mails+=("$mail")
     printf '== %s\n' "${mail##*/}"
     # checkpatch exits with 1 if it has any complaint.
-    (cd "$pristine" && perl scripts/checkpatch.pl --no-tree --strict --terse --show-types --summary "${ignore[@]}" - <"$mail" 2>&1) || (($? == 1)) ||
-      die 3 "$pristine/scripts/checkpatch.pl could not check ${mail##*/}"
+    (cd "${Source[pristine]}" && perl scripts/checkpatch.pl --no-tree --strict --terse --show-types --summary "${ignore[@]}" - <"$mail" 2>&1) || (($? == 1)) ||
+      die 3 "${Source[pristine]}/scripts/checkpatch.pl could not check ${mail##*/}"
   done >"$dir/checkpatch.txt"
   if [[ -n $security ]]; then
     { echo "$security_address"; list_recipients --nol "${mails[@]}"; } >"$dir/recipients.txt"
@@ -139,7 +138,7 @@ print_index_entry() {
   cat "$work/missing-runs"
   if [[ $posting == series ]]; then return; fi
   for key in "${own[@]}"; do
-    remark=${fix_options[$key.bug]:+${fix_options[$key.comment]:-}}
+    remark=${FixOptions[$key.bug]:+${FixOptions[$key.comment]:-}}
     grep -q '^Fixes: ' "${patch_of[$key]}" || remark="no Fixes: tag${remark:+; $remark}"
     printf '  %s %s%s\n' "$key" "${subjects[$key]}" "${remark:+ ($remark)}"
   done
@@ -189,26 +188,28 @@ read_sender_identity
 [[ ! -e $out || -f $out/index.txt ]] || die 2 "$out exists and is not the result of make posting: set POSTING to a new directory"
 for tool in git perl jq patch; do require_tool "$tool" "$tool"; done
 require_cache_dir
-KERNEL_SRC=${KERNEL_SRC:-$(debian_versions | sed -n 1p)}
-source_identify
-series_load
-source_choose_version
-prepend_fixes_to_series
-prepare_source_for_patch_check
+declare -A Source=([name]=${KERNEL_SRC:-$(debian_versions | sed -n 1p)}) Series=()
+source_identify Source
+series_load Series Source
+source_choose_version Source
+prepend_fixes_to_series Series Source
+prepare_source_for_patch_check Source "${Series[file]}"
+split_lines patches "${Series[patches]}"
+fixes_end=${Series[fixes_end]}
 
 mkdir -p "${out%/*}"
 work=$(mktemp -d "$out.XXXXXX")
 trap 'code=$?; rm -rf "$work"; report_unchecked_failure $code' EXIT
-plan_postings
 load_fix_states
+plan_postings
 create_posting_tree
 mkdir "$work/posting"
 list_stored_case_results >"$work/plain-runs"
 read_run_files reproduction.json >"$work/reproductions"
 base_commit='' previous_state=
 declare -A mail_of=()
-if [[ $source_kind == tree && -e $source_path/.git ]]; then base_commit=$(git -C "$source_path" rev-parse HEAD); fi
-printf 'For Linux %s, in the order of sending. The mails apply with git am in this order, and each posting\n%s\n' "$source_version" \
+if [[ ${Source[kind]} == tree && -e ${Source[path]}/.git ]]; then base_commit=$(git -C "${Source[path]}" rev-parse HEAD); fi
+printf 'For Linux %s, in the order of sending. The mails apply with git am in this order, and each posting\n%s\n' "${Source[version]}" \
   'also applies on only the mails in its prerequisites.txt. Its test results are in evidence.txt.' >"$work/posting/index.txt"
 for index in "${!postings[@]}"; do
   posting=${postings[index]}

@@ -17,8 +17,7 @@ scratch_git() {
 commit_index() { scratch_git commit -q --allow-empty -m "${1#"$root/"}" 2>/dev/null; } # PATH
 
 import_source() { # SOURCE TAG
-  local pristine=$1
-  copy_files_to_staging_dir "$work.import" "${old_text[@]}" "${new_text[@]}"
+  copy_files_to_staging_dir "$1" "$work.import" "${old_text[@]}" "${new_text[@]}"
   scratch_git read-tree --empty
   scratch_git --work-tree="$work.import" add -A -f
   scratch_git tag -f "$2" "$(scratch_git commit-tree -m "$2" "$(scratch_git write-tree)")" >/dev/null

@@ -32,30 +32,31 @@ case $#:${1:-} in
 esac
 target=${KERNEL_SRC:-}
 [[ -n $target ]] || die 2 'name the new kernel: make rebase KERNEL_SRC=6.12@latest (see kernel-config/rebase/rebase.sh --help)'
-cache_root=${XDG_CACHE_HOME:-${HOME:?set it, or XDG_CACHE_HOME}/.cache}/o2lab
-cache=$cache_root/kernel
-flavour=rebase
+locate_cache
+set_stage_label rebase
+declare -A Source=([name]=$target)
 work=$root/build/rebase
 
 # Prints the path under which a patch is listed, which is that of its newest text.
 listed_path() { sed -E 's,/[0-9]+\.[0-9.]+/([^/]*)$,/\1,'; }
 
-# load_texts ARRAY: maps the listed path of each patch to its text for the selected source. Sets stack[] to the listed paths of the
+# load_texts ARRAY SOURCE: maps the listed path of each patch to its text for the source. Sets stack[] to the listed paths of the
 # fixes and the series, and on_top[] to those of the other patches.
 # shellcheck disable=SC2004  # texts is an associative array
 load_texts() {
   local -n texts=$1
-  local i path found
-  series_load
-  patches=("${fixes[@]}" "${patches[@]}")
+  local i path patches Variant
+  local -A Series=()
+  series_load Series "$2"
+  mapfile -t patches < <(join_lines "${Series[fixes]}" "${Series[patches]}" | grep .)
   mapfile -t stack < <(printf '%s\n' "${patches[@]}" | listed_path)
   for i in "${!stack[@]}"; do texts[${stack[i]}]=${patches[i]}; done
   on_top=()
   # The former bugs in the folders of planted/ stay on unpatched Linux 6.12.
   while IFS= read -r path; do
     if [[ $path == "$here"/planted/*/* ]]; then continue; fi
-    find_patch_variant "$path"
-    if [[ -n $found ]]; then texts[$path]=$found on_top+=("$path"); fi
+    find_patch_variant Variant "$2" "$path"
+    if [[ -n $Variant ]]; then texts[$path]=$Variant on_top+=("$path"); fi
   done < <(find "$here/planted" "$root/cases/bugs" -name '*.patch' 2>/dev/null | listed_path | sort -u)
 }
 
@@ -63,25 +64,18 @@ load_texts() {
 choose_origin() {
   local version
   for version in $(debian_versions | sort -rV); do
-    if [[ $version == "$source_base" ]]; then
-      [[ $source_kind == debian ]] || die 2 "$target is Linux $version, whose patches follow Debian's package: use KERNEL_SRC=$version@latest"
-      if [[ -z $source_update ]]; then continue; fi
-      dpkg --compare-versions "$source_version" gt "$(own_recorded_version "$version")" ||
-        die 2 "Linux $source_version is not newer than the recorded version in $here/versions: there is nothing to move"
+    if [[ $version == "${Source[base]}" ]]; then
+      [[ ${Source[kind]} == debian ]] || die 2 "$target is Linux $version, whose patches follow Debian's package: use KERNEL_SRC=$version@latest"
+      if [[ -z ${Source[update]} ]]; then continue; fi
+      dpkg --compare-versions "${Source[version]}" gt "$(own_recorded_version "$version")" ||
+        die 2 "Linux ${Source[version]} is not newer than the recorded version in $here/versions: there is nothing to move"
     fi
-    if (($(version_number "$version") <= $(version_number "$source_base"))); then
+    if (($(version_number "$version") <= $(version_number "${Source[base]}"))); then
       echo "$version"
       return
     fi
   done
   die 2 "$target is not newer than any version in $here/versions: patches are moved only to newer kernels"
-}
-
-prepare_source() {
-  case $source_kind in
-    debian) unpack_cluster_fs_sources ;;
-    *) prepare_source_for_patch_check ;;
-  esac
 }
 
 require_tool git git
@@ -91,25 +85,27 @@ exec 9>"$work.lock"
 flock -n 9 || die 3 "$work: another rebase is running: wait until it has ended"
 declare -A old_text=() new_text=()
 
-source_identify
-source_choose_version
+source_identify Source
+source_choose_version Source
 origin=$(choose_origin)
-load_texts new_text
-prepare_source
-new_source=$pristine new_base=$source_base new_version=$source_version new_stack=("${stack[@]}") new_on_top=("${on_top[@]}")
+load_texts new_text Source
+prepare_source_for_patch_check Source "$here/patches/series"
+new_source=${Source[pristine]} new_base=${Source[base]} new_version=${Source[version]} new_stack=("${stack[@]}") new_on_top=("${on_top[@]}")
 versions_line=
-if [[ $source_update ]]; then versions_line="$new_base $suite $new_version $(date -u +%Y%m%dT%H%M%SZ)"; fi
+if [[ ${Source[update]} ]]; then versions_line="$new_base ${Source[suite]} $new_version $(date -u +%Y%m%dT%H%M%SZ)"; fi
 
-KERNEL_SRC=$origin source_identify
-source_choose_version
+Source=([name]=$origin)
+source_identify Source
+source_choose_version Source
 # An earlier run may have kept the old texts in a directory such as 7.3.8/, which Debian's package would not get.
-source_kind=tarball load_texts old_text
-prepare_source
-old_version=$source_version old_directory=$origin
+declare -A Release=([kind]=tarball [base]=${Source[base]} [version]=${Source[version]})
+load_texts old_text Release
+prepare_source_for_patch_check Source "$here/patches/series"
+old_version=${Source[version]} old_directory=$origin
 if [[ $origin == "$new_base" ]]; then old_directory=${old_version%%[-~]*}; fi
 
 notice "moving the patches from Linux $old_version to $new_version"
-start_repository "$pristine" "$new_source"
+start_repository "${Source[pristine]}" "$new_source"
 commit_old_stack "${stack[@]}"
 move_stack "${new_stack[@]}"
 if ((${#conflicts[@]} == 0)); then move_patches_on_top "${new_on_top[@]}"; fi

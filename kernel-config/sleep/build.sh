@@ -4,7 +4,6 @@
 # because Debian's binary kernels need it too.
 # usage: build.sh KERNEL-DIRECTORY OUTPUT-DIRECTORY
 # Exit codes: 2 bad usage, 3 a problem of the host, 4 the kernel cannot support the module.
-# shellcheck disable=SC2034 # the libraries read these variables
 set -euo pipefail
 shopt -s nullglob inherit_errexit
 
@@ -17,11 +16,12 @@ done
 
 (($# == 2)) || die 2 'usage: build.sh KERNEL-DIRECTORY OUTPUT-DIRECTORY'
 kernel=$1 out=$2
-cache_root=${XDG_CACHE_HOME:-${HOME:?set it, or XDG_CACHE_HOME}/.cache}/o2lab
-cache=$cache_root/kernel
+locate_cache
 release=$(<"$kernel/release")
 read_build() { jq -r "$1 // \"\"" "$kernel/build.json"; }
 flavour=$(read_build .flavour)
+set_stage_label "$flavour"
+declare -A Source=() Build=([source]=Source)
 
 # The module must know whether a task may sleep, and can redirect only unlocks that are calls.
 for option in PREEMPT_COUNT UNINLINE_SPIN_UNLOCK; do
@@ -35,17 +35,16 @@ stored=$kernel/o2sleep-$(cat "${sources[@]}" | short_sha256).ko
 if [[ -f $stored ]]; then exec install -D -m 644 "$stored" "$out/o2sleep.ko"; fi
 
 use_debian_headers() {
-  local wanted=$release
-  source_base=$(read_build .source.base) source_version=$(read_build .source.version)
-  is_recorded_linux_version "$source_base" || return 0
-  find_debian_source_version "$source_base" "@$source_version"
-  source_set_debian_version "$source_version"
+  Source[base]=$(read_build .source.base) Source[version]=$(read_build .source.version)
+  is_recorded_linux_version "${Source[base]}" || return 0
+  source_set_debian_version Source "@${Source[version]}"
   mkdir -p "$cache/work"
   # A build of the flavour stock downloads to the same directory.
-  exec 8>"$cache/work/stock-${source_key:?}.lock"
+  exec 8>"$cache/work/stock-${Source[key]}.lock"
   flock 8
-  download_stock_packages
-  if [[ $release == "$wanted" ]]; then work=$out src=$out make=stock_make; fi
+  download_stock_packages Build
+  if [[ ${Build[release]} == "$release" ]]; then work=$out Build[src]=$out make=stock_make; fi
+  release=${Build[release]}
 }
 
 use_build_tree() {
@@ -57,7 +56,7 @@ use_build_tree() {
     # Another build may have had the lock.
     cmp -s "$work/obj/.config" "$kernel/config" || continue
     if [[ -f $work/obj/Module.symvers ]] && grep -qsxF "$release" "$work/obj/include/config/kernel.release"; then
-      src=$work/src obj=$work/obj module_flags='' make=kernel_make
+      Build[src]=$work/src Build[obj]=$work/obj Build[module_flags]='' make=kernel_make
       return
     fi
   done
@@ -68,10 +67,10 @@ if [[ $flavour == stock ]]; then use_debian_headers; else use_build_tree; fi
 [[ -n $make ]] || die 4 "the module o2sleep needs the headers of the kernel $release: use a kernel that o2lab has compiled on this host, or the kernel debian"
 
 for tool in gcc make ccache; do require_tool "$tool" "$tool"; done
-set_compile_environment
+set_compile_environment "$work"
 mkdir -p "$out"
 cp "${sources[@]}" "$out/"
-run_with_log "$cache/o2sleep.log" "$make" M="$out" modules ||
-  die_after_build_failure "$cache/o2sleep.log" "cannot compile the module o2sleep for the kernel $release"
+run_with_log "$cache/o2sleep.log" "$make" Build M="$out" modules ||
+  die_after_build_failure "$cache/o2sleep.log" "cannot compile the module o2sleep for the kernel $release" "${Build[src]}"
 strip --strip-debug "$out/o2sleep.ko"
 if [[ -w $kernel ]]; then cp "$out/o2sleep.ko" "$stored.$$" && mv "$stored.$$" "$stored"; fi

@@ -168,11 +168,12 @@ test_archive_with_a_password_serves_the_image() {
 
 # kbuild_package_among 'NAME VERSION'...: prints the build tools for 6.1.9-1 on a mirror with these packages.
 kbuild_package_among() {
-  LISTED=$(printf '%s\n' "$@") source_base=6.1 source_version=6.1.9-1 bash -c '
+  LISTED=$(printf '%s\n' "$@") bash -c '
     . "$0"
     list_kernel_packages() { echo "$LISTED"; }
     die() { echo "exit $1"; }
-    kbuild_package' "$here/lib/packages.sh"
+    declare -A Source=([base]=6.1 [version]=6.1.9-1)
+    kbuild_package Source' "$here/lib/packages.sh"
 }
 
 test_archive_build_tools_may_be_those_of_a_later_update() {

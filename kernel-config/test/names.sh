@@ -7,14 +7,14 @@ fake_stock() {
   run_with_debian_version 6.1.1-1
   cat >>"$repo/kernel-config/lib/stock.sh" <<'TEXT'
 stock_build() {
-  local fragments=("$here/fragments/base.config")
-  ensure_source_unpacked "$cache/src/$source_key"
-  src=$work/src
-  [[ -d $src ]] || cp -al "$pristine" "$src"
-  series_apply
-  generate_config
-  compile_kernel_and_modules
-  write_kernel_dir "$1"
+  local -A Fake=()
+  copy_record "$1" Fake
+  Fake[fragments]=$here/fragments/base.config
+  source_prepare "${Fake[source]}" lab "${Fake[work]}"
+  series_apply "${Fake[series]}" "${Fake[source]}" "${Fake[work]}"
+  generate_config Fake
+  compile_kernel_and_modules Fake
+  write_kernel_dir Fake "$2"
 }
 TEXT
 }

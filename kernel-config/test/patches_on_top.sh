@@ -22,7 +22,7 @@ list_kernels_of_all_bugs() {
 }
 
 check_patches_on_top() {
-  local file folder kernel linux end without own_patches names
+  local file folder kernel linux end without own_patches names omitted_fixes
   local -A applied=() omitted_today=()
   for file in "$here"/planted/*.patch; do expect_applies "planted/${file##*/}" whole '' "$file"; done
   if [[ $source_base == 6.12 ]]; then
@@ -55,14 +55,18 @@ has_fix_for_other_versions() { # 'NUMBER...'
 
 # Only the index is patched, which is faster. Most folders of a release equal today's, so each combination is tried once.
 expect_applies() { # WHAT TAG 'OMITTED_FIX...' PATCH...
-  local base=$2 patches=("${patches[@]}") omitted file found on_top=() key
+  local base=$2 patches omitted file Variant on_top=() key
+  local -A Selection=()
+  copy_record Series Selection
   read -ra omitted <<<"$3"
-  if [[ $base != whole ]]; then patches=("${patches[@]:0:$(git_here rev-list --count "none..$base")}"); fi
-  fixes_remove "${omitted[@]}"
+  if [[ $base != whole ]]; then series_truncate Selection "$(git_here rev-list --count "none..$base")"; fi
+  fixes_remove Selection Source "${omitted[@]}"
+  split_lines patches "${Selection[patches]}"
+  read -ra omitted_fixes <<<"${Selection[omitted]}"
   key="$base ${omitted_fixes[*]}"
   for file in "${@:4}"; do
-    find_patch_variant "$file" || fail_check "$1: $file does not exist"
-    if [[ -n $found ]]; then on_top+=("$found") key+=$(<"$found"); fi
+    find_patch_variant Variant Source "$file" || fail_check "$1: $file does not exist"
+    if [[ -n $Variant ]]; then on_top+=("$Variant") key+=$(<"$Variant"); fi
   done
   [[ -z ${applied[$key]:-} ]] || return 0
   applied[$key]=yes

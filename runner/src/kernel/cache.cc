@@ -86,7 +86,7 @@ std::set<fs::path> linked_cache_paths(const fs::path& cache, const std::vector<f
         out.insert(fs::weakly_canonical(read_build_request(checkout, link.filename())["SERIES"], ignored)
                        .parent_path());
         const BuildSource& source = record.source;
-        // This is source_key of kernel-config/lib/source.sh.
+        // This is the field `key` of kernel-config/lib/source.sh.
         std::string key = source.kind == "tree" ? fmt::format("tree-{:.12}", sha256_of(source.path + "\n"))
                                                 : "debian-" + source.version;
         std::ranges::replace(key, '~', '_');

@@ -52,6 +52,7 @@ list_files '/^#!.*sh/' | xargs -r -P "$(nproc)" -n 40 shellcheck -x
 # Sourced files are checked by name, because --check-sourced misses those whose path is computed. They share variables with their
 # callers, so unused and unassigned variables are not reported.
 list_files '!/^#!/ && FILENAME ~ /\.(ba)?sh$/' | xargs -r shellcheck -x --exclude=SC2034,SC2154
+kernel-config/test/locals.sh
 # Debian has no package of actionlint.
 if command -v actionlint >/dev/null; then actionlint lab/ci/github.yml; fi
 exec runner/tests/lint/tidy_changed.sh "$@"
