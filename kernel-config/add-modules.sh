@@ -132,5 +132,7 @@ for module; do
 done
 if [[ -f $work/needed ]]; then run_layer_step "cannot add the modules $*" add_modules; fi
 run_layer_step 'cannot write the modules image' write_image
-if [[ -f $work/needed ]]; then printf 'kernel %s: added the modules %s in %d s\n' "$flavour" "$*" "$SECONDS"; fi
+# The kernels debian and patched both have the flavour stock in build.json.
+label=$(jq -r 'if .flavour != "stock" then .flavour elif .binary then "debian" else "patched" end' "$kernel/build.json")
+if [[ -f $work/needed ]]; then printf 'kernel %s: added the modules %s in %d s\n' "$label" "$*" "$SECONDS"; fi
 finish_layer

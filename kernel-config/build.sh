@@ -50,7 +50,7 @@ usage: [VARIABLE=VALUE...] build.sh [--flavours | --parts | --patches | --entrie
               vmlinux; the link is build/kernel/FLAVOUR-prefixes
   --modules   build only the modules, with the series up to SERIES_END and then PATCHES, for the vmlinux of the whole series; takes
               seconds after a change to fs/ocfs2, fs/dlm or fs/gfs2; needs KERNEL_LINK
-  --whole     like --modules, but also build vmlinux, so that PATCHES may change any file; not for stock
+  --whole     like --modules, but also build vmlinux, so that PATCHES may change any file; not for patched
   --files     build nothing: copy these source files to DIR, patched as --modules would compile them
 
 The result is build/kernel/FLAVOUR, a link into $XDG_CACHE_HOME/o2lab/kernel.
@@ -105,9 +105,9 @@ select_flavour() {
   : "${flavour:=$(if [[ -n ${Build[kernel_config]} ]]; then echo custom; elif [[ ${Source[kind]} == debian ]]; then echo stock; else echo lab; fi)}"
   known=$(flavour_names)
   [[ $'\n'$known$'\n' == *$'\n'"$flavour"$'\n'* ]] || is_custom_flavour "$flavour" ||
-    die 2 "KERNEL=$flavour: no such flavour; known: ${known//$'\n'/ }, and debian or debian-VERSION for Debian's unpatched kernel"
-  [[ ${Build[mode]}-$flavour != config-stock ]] || die 2 "--config: KERNEL=stock uses Debian's configuration: use KERNEL=lab"
-  [[ ${Build[mode]}-$flavour != whole-stock ]] || die 2 "--whole: KERNEL=stock has Debian's vmlinux: use KERNEL=lab"
+    die 2 "KERNEL=$flavour: no such flavour; known: $(sed 's/^stock$/patched/' <<<"$known" | paste -sd' '), and debian or debian-VERSION for Debian's unpatched kernel"
+  [[ ${Build[mode]}-$flavour != config-stock ]] || die 2 "--config: KERNEL=patched uses Debian's configuration: use KERNEL=lab"
+  [[ ${Build[mode]}-$flavour != whole-stock ]] || die 2 "--whole: KERNEL=patched has Debian's vmlinux: use KERNEL=lab"
   Build[flavour]=$flavour
   set_stage_label "$flavour"
 }
@@ -121,7 +121,7 @@ build_and_link_kernel() {
   build_kernel Build
   link_kernel_dir "$dir" "$link"
   record_request Build "$link"
-  notice "${Build[flavour]} is ready: $dir"
+  notice "$(kernel_name_for_users "${Build[flavour]}") is ready: $dir"
 }
 
 main() {

@@ -24,10 +24,10 @@ or a tarball.
 apply  writes DIR/applied.json. If the series applies, it also writes exact/ (each patch refreshed for this base), new/ (the changed
        files) and changes.diff (all changes, without context)
 build  builds the base with the first COUNT patches, and prints the name of its link in build/kernel. With `modules`, it applies
-       none of them, but compiles each module that they change; the flavour stock would otherwise take Debian's binary
+       none of them, but compiles each module that they change; the flavour patched would otherwise take Debian's binary
 build_with_fixes is build for an unpatched BASE, with the lab's fixes that fit the COUNT patches; see build.sh for LEAVE_OUT
 BASE_FLAVOUR if set, BASE[@NAME] only names the link of a kernel that has this flavour, KERNEL_SRC, SERIES and FIXES
-WHOLE  lets the patches change any file: vmlinux is rebuilt too, and the flavour lab replaces stock
+WHOLE  lets the patches change any file: vmlinux is rebuilt too, and the flavour lab replaces patched
 FLAVOUR replaces the flavour of BASE, and keeps its source and patches
 TEXT
 }

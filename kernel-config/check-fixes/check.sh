@@ -25,7 +25,7 @@ Checks the fixes with these numbers; by default, all that are new or changed. Se
   --quick          accept one unpatched kernel as the kernel without the fix, and trust the rate in bug.toml
   --repeat N       run each bug at least N times on each kernel
   --jobs N         run N cases in parallel (default: auto)
-  --whole-kernels  also run the bugs that need another flavour than stock; this compiles a whole kernel for each version
+  --whole-kernels  also run the bugs that need another flavour than patched; this compiles a whole kernel for each version
   --again          first discard the stored results of these fixes, including failures
   --no-run         only judge the stored results
   --plan           only print what would be run and built

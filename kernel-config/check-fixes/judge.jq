@@ -20,7 +20,7 @@ def setup_errors($bug): . as $model
         | select(. as $number | $model | any(prerequisites($number)[]; IN($bug.without[])))] - $bug.without
       | select(. != []) | "keeps fixes that need an omitted fix: add \(map(tojson) | join(", ")) to without in its bug.toml"),
     ($bug.other_differences[] | "has a [bad] and a [good] kernel that also differ in \(.): let them differ only in the fix"),
-    if $bug.flavour == null then "runs only on the unpatched kernel: add \"stock\" to kernels in its bug.toml"
+    if $bug.flavour == null then "runs only on the unpatched kernel: add \"patched\" to kernels in its bug.toml"
     else select($bug.flavour != "stock" and (.whole_kernels | not))
       | "needs the flavour \($bug.flavour), which means compiling a whole kernel for each version: allow that with --whole-kernels" end;
 

@@ -19,7 +19,7 @@ def minutes: add / 60 | ceil;
 
 def plan: [planned_shared_runs] as $shared | [planned_repros] as $repros | . as $model
   | "Plan for \(.selected | length) fixes with \(selected_bugs | length) bugs. Times are sums of one_run in bug.toml.",
-    ($shared[] | "  \(.kernel): \(.runs | map(.repeat) | add) runs of \(.runs | length) bugs, \(.runs | map(.repeat * .seconds) | minutes) min"),
+    ($shared[] | "  \(.kernel | sub("^stock$"; "patched")): \(.runs | map(.repeat) | add) runs of \(.runs | length) bugs, \(.runs | map(.repeat * .seconds) | minutes) min"),
     ($repros[] | (if .kind == "both" then 2 else 1 end) as $kernels | .bugs[0] as $bug
       | "  \($bug.id) on \(.version): \($kernels) module builds\(if $bug.flavour == "stock" then "" else ", after a whole kernel of the flavour \($bug.flavour)" end), up to \(.repeat * $kernels) runs, \([.repeat * $kernels * $bug.seconds] | minutes) min"),
     ([$shared[].runs[], $repros[].bugs[0] | select(.seconds >= 90) | "\(.id) (\(.seconds | round) s)"] | unique | select(. != []) | "  slow: \(join(", "))"),

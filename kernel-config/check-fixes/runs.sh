@@ -59,9 +59,9 @@ build_shared_kernel() {
   kernel=$(query plan 'name_of_kernel($side; $version)' --arg side "$1" --arg version "$2")
   local variables=("KERNEL=$kernel")
   if [[ $1 != unpatched ]]; then variables=(KERNEL=stock "KERNEL_SRC=$2" "KERNEL_LINK=$kernel"); fi
-  notice "preparing the kernel $kernel"
+  notice "preparing the kernel $(kernel_name_for_users "$kernel")"
   env "${variables[@]}" "$here/build.sh" >"$store/build.log" 2>&1 </dev/null 9>&- ||
-    die 3 "cannot build the kernel $kernel: $(tail -n1 "$store/build.log") (log $store/build.log)"
+    die 3 "cannot build the kernel $(kernel_name_for_users "$kernel"): $(tail -n1 "$store/build.log") (log $store/build.log)"
 }
 
 # start_run REQUEST BUILD_JSON O2LAB_ARGUMENT...: runs o2lab and stores its trials. Sets run_dir. The exit code of o2lab is ignored.

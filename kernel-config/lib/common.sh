@@ -29,6 +29,9 @@ version_of_debian_kernel_name() {
 # stored_kernel_name NAME: links and results call the flavour patched by its first name, stock.
 stored_kernel_name() { if [[ ${1%%@*} == patched ]]; then printf '%s' "stock${1#patched}"; else printf '%s' "$1"; fi; }
 
+# kernel_name_for_users NAME: the inverse of stored_kernel_name, for messages.
+kernel_name_for_users() { if [[ ${1%%@*} == stock ]]; then printf '%s' "patched${1#stock}"; else printf '%s' "$1"; fi; }
+
 # die CODE TEXT: prints one line to stderr and exits. CODE is 2 for bad usage or input, 3 for a problem of the host, and 4 for a
 # source that does not build.
 die() {
@@ -62,7 +65,7 @@ format_ms_as_seconds() { # MS -> "12.3"
 stage_label='' stage_name='' stage_start=0
 
 # set_stage_label LABEL: progress lines start with "kernel LABEL:".
-set_stage_label() { stage_label=$1; }
+set_stage_label() { stage_label=$(kernel_name_for_users "$1"); }
 
 stage_begin() {
   stage_name=$1

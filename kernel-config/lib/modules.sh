@@ -34,7 +34,7 @@ build_modules_variant() { # BUILD
   local -A Selection=() VariantBuild=()
   select_module_patches "${build[series]}" "${build[source]}" Selection
   [[ -n $link && $link != "${build[flavour]}" ]] ||
-    die 2 "--$mode: set KERNEL_LINK to a new name, so that this kernel does not replace ${build[flavour]}"
+    die 2 "--$mode: set KERNEL_LINK to a new name, so that this kernel does not replace $(kernel_name_for_users "${build[flavour]}")"
   split_lines all "${series[patches]}"
   split_lines selected "${Selection[patches]}"
   if [[ $mode == modules ]]; then
@@ -60,7 +60,7 @@ build_modules_variant() { # BUILD
   build_kernel VariantBuild
   link_kernel_dir "$dir" "$link"
   rm -f "$build_dir/requests/$link"
-  notice "$link is ready: $dir"
+  notice "$(kernel_name_for_users "$link") is ready: $dir"
 }
 
 # export_patched_files: copies the source files PATH... to DIR, with the selected patches applied. A path that does not exist in the

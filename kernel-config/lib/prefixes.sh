@@ -12,8 +12,9 @@ build_all_series_prefixes() { # BUILD
   local -n build=$1
   local -n series=${build[series]}
   local flavour=${build[flavour]}
-  local link=${build[link]:-$flavour} full patches number end dirs=() started base=0 id out
+  local link=${build[link]:-$flavour} full patches number end dirs=() started base=0 id out label
   local -A PrefixBuild=() Prefix=()
+  label=$(kernel_name_for_users "$flavour")
   require_swappable_series "${build[series]}"
   # `o2lab bisect` writes this line into the series file. Prefix 0 then includes the lab's fixes, so that their effects are not
   # blamed on the first patch.
@@ -33,7 +34,7 @@ build_all_series_prefixes() { # BUILD
     PrefixBuild[hash]=$(prefix_cache_key PrefixBuild "${patches[@]:end}")
     dirs+=("$(kernel_dir PrefixBuild)")
     if is_built PrefixBuild; then continue; fi
-    notice "$flavour: prefix $number of ${series[part_count]}: $(prefix_label Prefix "$number")"
+    notice "$label: prefix $number of ${series[part_count]}: $(prefix_label Prefix "$number")"
     build_kernel PrefixBuild
   done
   # These links stand for kernels without the series, so they must never point to this patched build.
@@ -46,7 +47,7 @@ build_all_series_prefixes() { # BUILD
   out=$cache/$flavour-prefixes-$id
   if [[ ! -f $out/prefixes.json ]]; then write_prefixes_kernel_dir "$1" "$out" "$base" "${dirs[@]}"; fi
   link_kernel_dir "$out" "$link-prefixes"
-  notice "$flavour: the modules for ${#dirs[@]} prefixes of the series are ready after $(format_ms_as_seconds $(($(now_ms) - started))) s: $out"
+  notice "$label: the modules for ${#dirs[@]} prefixes of the series are ready after $(format_ms_as_seconds $(($(now_ms) - started))) s: $out"
 }
 
 # prefix_cache_key BUILD LATER_PATCH...: prints the cache key of a build that combines its modules with the vmlinux of the whole

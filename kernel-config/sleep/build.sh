@@ -20,7 +20,7 @@ locate_cache
 release=$(<"$kernel/release")
 read_build() { jq -r "$1 // \"\"" "$kernel/build.json"; }
 flavour=$(read_build .flavour)
-set_stage_label "$flavour"
+set_stage_label "$(read_build 'if .binary then "debian" else .flavour end')"
 declare -A Source=() Build=([source]=Source)
 
 # The module must know whether a task may sleep, and can redirect only unlocks that are calls.

@@ -6,7 +6,7 @@ test_bad_input() {
   new_repo bad_input
   run KERNEL=nonesuch KERNEL_SRC="$tree"
   expect_code 2
-  expect_output 'KERNEL=nonesuch: no such flavour; known: lab stock debug'
+  expect_output 'KERNEL=nonesuch: no such flavour; known: lab patched debug'
   run KERNEL=base KERNEL_SRC="$tree"
   expect_code 2
   run SERIES="$repo/nowhere" KERNEL_SRC="$tree"

@@ -172,7 +172,7 @@ test_check_fixes_runs_only_what_it_has_planned() {
   echo 'CASE(Bug, b02) {}' >"$repo/cases/outside.cc"
   check_fixes --quick --plan
   expect_code 0
-  expect_output $'stock: 2 runs of 2 bugs, 4 min\n debian: 2 runs of 2 bugs, 4 min\n stock-6.1: 1 runs of 1 bugs, 2 min'
+  expect_output $'patched: 2 runs of 2 bugs, 4 min\n debian: 2 runs of 2 bugs, 4 min\n stock-6.1: 1 runs of 1 bugs, 2 min'
   expect_output 'slow: b01 (120 s), b02 (120 s)'
   expect_calls
   check_fixes --quick
@@ -274,7 +274,7 @@ test_check_fixes_reports_errors() {
   touch "$repo/broken"
   check_fixes
   expect_code 3
-  expect_output 'cannot build the kernel stock: kernel: error: compiling failed'
+  expect_output 'cannot build the kernel patched: kernel: error: compiling failed'
   echo '<<<<<<< HEAD' >>"$repo/kernel-config/check-fixes/passed"
   check_fixes
   expect_code 2

@@ -27,6 +27,8 @@ test_patched_is_the_flavour_stock_and_the_default_again() {
   expect_output 'now use lab instead of patched'
   run KERNEL=patched KERNEL_SRC=6.1
   expect_output 'now use patched instead of lab'
+  expect_output 'kernel patched: result'
+  expect_output 'kernel: patched is ready'
   expect_patches stock '01-a 02-b 0001-twenty'
   run_mode --prefixes KERNEL=debian-5.10
   expect_code 2

@@ -21,9 +21,10 @@ exec_step() { eval exec "$part_command" '"$@"'; }
 
 # build_kernel FLAVOUR[@NAME] [exec_step]: see kernel-config/variant.sh for NAME.
 build_kernel() {
-  local command=(kernel-config/build.sh)
+  local command=(kernel-config/build.sh) label=$1
+  if [[ ${1%%@*} == stock ]]; then label=patched${1#stock}; fi
   if [[ $1 == *@* ]]; then command=(kernel-config/variant.sh "$1"); fi
-  KERNEL=$1 "${2:-run_step}" "kernel $1" idle:2700 TERM "${command[@]}"
+  KERNEL=$1 "${2:-run_step}" "kernel $label" idle:2700 TERM "${command[@]}"
 }
 
 # configure_cmake SOURCE_DIR NAME OPTION…: configures build/NAME. The output of CMake is printed only if it fails.
