@@ -105,7 +105,7 @@ select_flavour() {
   : "${flavour:=$(if [[ -n ${Build[kernel_config]} ]]; then echo custom; elif [[ ${Source[kind]} == debian ]]; then echo stock; else echo lab; fi)}"
   known=$(flavour_names)
   [[ $'\n'$known$'\n' == *$'\n'"$flavour"$'\n'* ]] || is_custom_flavour "$flavour" ||
-    die 2 "KERNEL=$flavour: no such flavour; known: $(sed 's/^stock$/patched/' <<<"$known" | paste -sd' '), and debian or debian-VERSION for Debian's unpatched kernel"
+    die 2 "KERNEL=$flavour: no such flavour; known: $(flavour_names | sed 's/^stock$/patched/' | paste -sd' '), and debian or debian-VERSION for Debian's unpatched kernel"
   [[ ${Build[mode]}-$flavour != config-stock ]] || die 2 "--config: KERNEL=patched uses Debian's configuration: use KERNEL=lab"
   [[ ${Build[mode]}-$flavour != whole-stock ]] || die 2 "--whole: KERNEL=patched has Debian's vmlinux: use KERNEL=lab"
   Build[flavour]=$flavour
