@@ -108,8 +108,8 @@ recorded_night() {
 
 recorded_nightly_directory() {
   [[ -e printed/nightly.exit ]] || return 0
-  # Sentences have the name that users type.
-  jq '.configurations.main.comparison |= gsub("stock"; "patched")' nights/matrix.json >"$tmp/matrix.json"
+  # The sentence is written again from the history, in the words of the manual.
+  jq '.configurations.main.comparison |= (gsub("stock"; "patched") | sub("failing as expected"; "known failure"))' nights/matrix.json >"$tmp/matrix.json"
   check_script "$(<printed/nightly.exit)" '^main +0 +0 +1 +1 ' "$repository/lab/nightly/o2lab-nightly" report --dir nights --table nightly.table
   check_json_keeps values matrix.json "$tmp/matrix.json" nights/matrix.json
   check_o2lab 0 'Bug\.UnlinkKeepsCtime' history --results nights/history/main
