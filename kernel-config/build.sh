@@ -131,7 +131,7 @@ main() {
   resolve_debian_name
   source_identify Source
   select_flavour
-  for tool in gcc:gcc make:make patch:patch sha256sum:coreutils jq:jq; do require_tool "${tool%:*}" "${tool#*:}"; done
+  for tool in "$kernel_gcc:gcc" make:make patch:patch sha256sum:coreutils jq:jq; do require_tool "${tool%:*}" "${tool#*:}"; done
   series_load Series Source
   # An unknown part is refused before Debian's archive is queried.
   if [[ -n ${Series[last_part]} && $mode =~ modules|whole|files ]]; then patch_count_through_last_part Series >/dev/null; fi
@@ -139,7 +139,7 @@ main() {
   prepend_fixes_to_series Series Source "${Build[flavour]}"
   if [[ $mode != files ]]; then report_applied_fixes Series; fi
   select_config_fragments Build "${Build[flavour]}"
-  compiler=$(gcc --version)
+  compiler=$("$kernel_gcc" --version)
   Build[compiler]=${compiler%%$'\n'*}
   case $mode in
     prefixes)

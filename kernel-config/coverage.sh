@@ -16,7 +16,8 @@ die() {
   printf 'coverage.sh: %s\n' "$2" >&2
   exit "$1"
 }
-for tool in gcov gcov-tool tar jq; do command -v "$tool" >/dev/null || die 3 "$tool is missing: run \`make deps\`"; done
+# Only the gcov of the kernel's compiler can read its counters (kernel_gcc in lib/common.sh).
+for tool in /usr/bin/gcov /usr/bin/gcov-tool tar jq; do command -v "$tool" >/dev/null || die 3 "$tool is missing: run \`make deps\`"; done
 [[ -d $kernel/coverage ]] || die 3 "$kernel/coverage: not found: run \`make kernel KERNEL=gcov\`"
 mapfile -t archives < <(find "$run/" -name 'coverage-node*.tar.gz' | LC_ALL=C sort)
 ((${#archives[@]})) || die 2 "$run: the run has no coverage data (coverage-node*.tar.gz): run the cases with --kernel gcov"
@@ -35,7 +36,7 @@ for archive in "${archives[@]}"; do
   [[ -n $root ]] || continue
   mv "${root%/ocfs2}" "$scratch/one/fs"
   if [[ -d $scratch/sum ]]; then
-    gcov-tool merge "$scratch/sum" "$scratch/one" -o "$scratch/next" >/dev/null 2>&1 || die 3 "$archive: gcov-tool cannot merge it"
+    /usr/bin/gcov-tool merge "$scratch/sum" "$scratch/one" -o "$scratch/next" >/dev/null 2>&1 || die 3 "$archive: gcov-tool cannot merge it"
     rm -rf "$scratch/sum"
     mv "$scratch/next" "$scratch/sum"
   else
@@ -61,7 +62,7 @@ while IFS= read -r file; do
   mkdir "$scratch/gcov"
   cp "${file%.c}.gcno" "$scratch/gcov/"
   if [[ -f $counters ]]; then cp "$counters" "$scratch/gcov/"; fi
-  (cd "$scratch/gcov" && gcov "$(basename "${file%.c}.gcno")" >/dev/null 2>&1)
+  (cd "$scratch/gcov" && /usr/bin/gcov "$(basename "${file%.c}.gcno")" >/dev/null 2>&1)
   [[ -f $scratch/gcov/${file##*/}.gcov ]] || continue # the file has no executable code
   cat "$pristine/${file%/*}"/*.[ch] >"$scratch/old"
   awk -v file="$file" -v missing="$scratch/missing" '

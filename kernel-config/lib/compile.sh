@@ -49,7 +49,7 @@ kernel_make() { # BUILD ARGUMENT...
   # ccache passes paths with ../src to the compiler. Without the prefix map, every WARN would show that prefix in its file name.
   # Modules get debug information, so that an oops can be decoded to file and line. Most of vmlinux has only symbols, because
   # debug information for that much code would make the build slow.
-  run_in_clean_env make -C "${build[src]}" O="$obj" -j"$(job_count)" CC='ccache gcc' HOSTCC='ccache gcc' \
+  run_in_clean_env make -C "${build[src]}" O="$obj" -j"$(job_count)" CC="ccache $kernel_gcc" HOSTCC="ccache $kernel_gcc" \
     KCFLAGS='-fmacro-prefix-map=../src/= -fdebug-prefix-map=../src/=' CFLAGS_MODULE="-g -fdebug-prefix-map=$obj=. ${build[module_flags]}" \
     "${typed[@]}" "${@:2}" </dev/null
 }

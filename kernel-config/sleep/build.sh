@@ -66,7 +66,7 @@ make=
 if [[ $flavour == stock ]]; then use_debian_headers; else use_build_tree; fi
 [[ -n $make ]] || die 4 "the module o2sleep needs the headers of the kernel $release: use a kernel that o2lab has compiled on this host, or the kernel debian"
 
-for tool in gcc make ccache; do require_tool "$tool" "$tool"; done
+for tool in "$kernel_gcc" make ccache; do require_tool "$tool" "${tool##*/}"; done
 set_compile_environment "$work"
 mkdir -p "$out"
 cp "${sources[@]}" "$out/"
