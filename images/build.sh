@@ -117,7 +117,7 @@ download_root_packages() {
 compile() { # OUTPUT DIRECTORY
   local sources
   mapfile -t sources < <(find "$2" -name '*.c' ! -name '*_test.c' | sort)
-  cc -std=gnu17 -D_GNU_SOURCE -Os -static -s -ffunction-sections -fdata-sections -Wl,--gc-sections \
+  cc -std=gnu23 -D_GNU_SOURCE -Os -static -s -ffunction-sections -fdata-sections -Wl,--gc-sections \
     -Wall -Wextra -Wshadow -Wconversion -Werror -o "$1" "${sources[@]}"
 }
 

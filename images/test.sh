@@ -11,7 +11,7 @@ trap 'rm -rf "$work"' EXIT
 # shellcheck source=images/expect.sh
 . "$here/expect.sh"
 
-compiler=(cc -std=gnu17 -D_GNU_SOURCE -g -O1 '-fsanitize=address,undefined' -fno-sanitize-recover=all -Wall -Wextra -Wshadow -Wconversion -Werror)
+compiler=(cc -std=gnu23 -D_GNU_SOURCE -g -O1 '-fsanitize=address,undefined' -fno-sanitize-recover=all -Wall -Wextra -Wshadow -Wconversion -Werror)
 if command -v ccache >/dev/null; then compiler=(ccache "${compiler[@]}"); fi
 
 # Compiles the sources of DIRECTORY, and runs each *_test.c as one test. Sets objects[] to the objects that have no main().

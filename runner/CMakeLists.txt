@@ -1,10 +1,16 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(o2lab LANGUAGES C CXX)
+if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU" OR CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16)
+  message(FATAL_ERROR "${CMAKE_CXX_COMPILER} is not GCC 16 or later: set CXX to the g++ of that version")
+endif()
 
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_C_STANDARD 23)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+# No source uses modules, and the scan for them would preprocess each file once more.
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE RelWithDebInfo)
@@ -19,23 +25,16 @@ option(O2LAB_TOGETHER "Compile the files of a folder as one; off for tools that 
 set(O2LAB_UNIT_DIRS "" CACHE STRING "Directories of src/ that are compiled file by file, and whose tests make up o2lab_unit")
 add_compile_options(-Wall -Wextra -Wpedantic -Wshadow -Wconversion $<$<COMPILE_LANGUAGE:CXX>:-Wnon-virtual-dtor>
                     $<$<COMPILE_LANGUAGE:CXX>:-Woverloaded-virtual>)
-# A newer compiler than Debian 12 has may warn of more, which must not keep its user from building.
-if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS 15)
+# A later GCC may warn of more, which must not keep its user from building.
+if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS 17)
   add_compile_options(-Werror)
-endif()
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  # GCC 12 sees overflows in std::string concatenation that are not there (GCC bug 105651).
-  add_compile_options(-Wno-restrict -Wno-array-bounds -Wno-stringop-overflow)
-else()
-  # What GCC's -Wconversion leaves out. ccache takes a precompiled header for the same if its text is.
-  add_compile_options(-Wno-sign-conversion "$<$<COMPILE_LANGUAGE:CXX>:SHELL:-Xclang -fno-pch-timestamp>")
 endif()
 add_subdirectory(nbdkit)
 add_subdirectory(qemu-clock)
 # GNU ld takes several times as long, which every edit would pay for.
 find_program(LLD ld.lld)
 if(LLD)
-  add_link_options(-fuse-ld=lld)
+  set(CMAKE_LINKER_TYPE LLD)
 endif()
 if(O2LAB_SANITIZE)
   add_compile_options(-fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer)
@@ -73,19 +72,6 @@ set_source_files_properties(
 
 # CLI11 is compiled once, and not again with each change of a command.
 set_source_files_properties(src/cli/args.cc PROPERTIES COMPILE_DEFINITIONS O2LAB_ALONE)
-
-# clang can compile the inline functions and templates of a precompiled header into one object file, instead of into each that
-# uses them. That object also has the unused functions of the libraries, and is known to link only with those of Debian 12.
-set(CASE_API_PCH "")
-cmake_host_system_information(RESULT RELEASE QUERY DISTRIB_VERSION_CODENAME)
-if(O2LAB_PCH AND RELEASE STREQUAL "bookworm" AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 15)
-  set(CASE_API_PCH <caseapi/precompiled.h>)
-  set_source_files_properties(${CMAKE_BINARY_DIR}/CMakeFiles/o2lab_core.dir/cmake_pch.hxx.cxx PROPERTIES COMPILE_OPTIONS -fpch-codegen)
-  set_source_files_properties(src/caseapi/precompiled.cc PROPERTIES COMPILE_OPTIONS "-Xclang;-building-pch-with-obj")
-endif()
-
-# The test looks up its own lines by libdw, which finds none in what clang writes by default.
-set_source_files_properties(src/console/stack_lines_test.cc PROPERTIES COMPILE_OPTIONS "$<$<CXX_COMPILER_ID:Clang>:-gdwarf-4;-gdwarf-aranges>")
 
 # Every translation unit costs seconds for its headers, so each directory is compiled as one unit of up to 40 files, and small
 # directories share a unit. CMake's UNITY_BUILD writes absolute paths, which keep ccache from serving another checkout.
@@ -193,11 +179,7 @@ target_link_libraries(o2work PRIVATE Threads::Threads)
 if(O2LAB_PCH)
   include(pch.cmake)
   checked_precompile_headers(o2lab_busy <base/precompiled.h>)
-  checked_precompile_headers(o2lab_core <base/precompiled.h> <gtest/gtest.h> ${CASE_API_PCH})
-  # CMake would name the header by its absolute path, which keeps ccache from serving another checkout.
-  if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-    set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -include-pch <PCH_FILE>)
-  endif()
+  checked_precompile_headers(o2lab_core <base/precompiled.h> <gtest/gtest.h>)
   target_precompile_headers(o2lab_test REUSE_FROM o2lab_core)
   target_precompile_headers(o2lab REUSE_FROM o2lab_core)
   target_precompile_headers(o2mutants REUSE_FROM o2lab_core)

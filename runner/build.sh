@@ -11,6 +11,17 @@ source "$(dirname "$0")/../lab/make/lib.sh"
 compiler=$1 packages=$2
 shift 2
 
+# require_version NAME MINIMUM PROGRAM OPTION: `make deps` cannot install these tools, so their absence gets a line with the remedy.
+require_version() {
+  local found
+  found=$("$3" "$4" 2>/dev/null | grep -oE -m1 '[0-9]+(\.[0-9]+)+') || true
+  if [[ -n $found ]] && printf '%s\n' "$2" "$found" | sort -CV; then return; fi
+  echo "make: o2lab needs $1 $2 or later, but $3 is ${found:-missing or another program}: see lab/docs/hosts.md#the-compiler" >&2
+  exit 3
+}
+require_version GCC 16 "$compiler" -dumpfullversion
+require_version CMake 4.4 cmake --version
+
 # CMake refuses a build directory that was configured at another path, as in a copy of a checkout.
 for cache in build/*/CMakeCache.txt; do
   if [[ -e $cache ]] && ! grep -qF "CMAKE_HOME_DIRECTORY:INTERNAL=$root/" "$cache"; then rm -rf "${cache%/*}"; fi

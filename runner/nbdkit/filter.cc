@@ -23,6 +23,7 @@
 // Flushes are never held.
 #include <nbdkit-filter.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>

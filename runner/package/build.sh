@@ -29,7 +29,8 @@ build() { # RECIPE
     rm "$source/source.sh"
     "$recipe/source.sh" "$source"
   fi
-  (cd "$source" && dpkg-buildpackage --build=binary --no-sign) >"$log" 2>&1 ||
+  # dpkg does not know a GCC or a CMake from outside Debian. CMake checks their versions.
+  (cd "$source" && dpkg-buildpackage --build=binary --no-sign --no-check-builddeps) >"$log" 2>&1 ||
     die "$name does not build: $(grep -m1 -E "(^|[ :])error:|^E: " "$log" || tail -n1 "$log") (log $log)"
   lintian --fail-on error "$work/$name"/*.changes >>"$log" 2>&1 || die "lintian: $(grep -m1 '^E: ' "$log" || tail -n1 "$log") (log $log)"
   rm -f "$out/$name"[_-]*.deb

@@ -4,5 +4,4 @@
 add_library(o2lab_qemu_clock MODULE qemu_clock.c guest_tsc.c kvm_clock.c kvm_vcpu.c single_thread.c unread_messages.c)
 target_include_directories(o2lab_qemu_clock PRIVATE . ../src)
 target_link_libraries(o2lab_qemu_clock PRIVATE ${CMAKE_DL_LIBS})
-set_target_properties(o2lab_qemu_clock PROPERTIES PREFIX "" OUTPUT_NAME qemu-o2lab-clock LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}
-                                                  C_STANDARD 17)
+set_target_properties(o2lab_qemu_clock PROPERTIES PREFIX "" OUTPUT_NAME qemu-o2lab-clock LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})

@@ -4,7 +4,7 @@
 #   lint            `make test` in this project's CI
 #   nodes           `make lab-test` in this project's CI, after the cases
 #   nightly         the nightly configuration `tools`, which ignores AFTER; `planted` runs planted-defects, one defect at a time
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(o2lab_tests LANGUAGES NONE)
 enable_testing()
 cmake_path(SET CHECKOUT NORMALIZE ${CMAKE_SOURCE_DIR}/../..)
@@ -107,7 +107,7 @@ o2lab_test(reproducers nightly 1800 runner/tests/nodes/reproducer_test.sh)
 o2lab_test(try nightly 3600 runner/tests/nodes/try_test.sh)
 o2lab_test(nightly-report nightly 3600 runner/tests/nodes/morning_test.sh)
 o2lab_test(ci-steps nightly 3600 ${CHECKOUT}lab/ci/test.sh)
-o2lab_test(ci-pipelines nightly 14400 ${CHECKOUT}runner/tests/ci/pipelines_test.sh NEEDS root podman)
+o2lab_test(ci-pipelines nightly 14400 ${CHECKOUT}runner/tests/ci/pipelines_test.sh NEEDS root podman micromamba)
 o2lab_test(patch-style nightly 3600 kernel-config/gates.sh)
 o2lab_test(kernel-options nightly 3600 kernel-config/test/real_configs.sh)
 o2lab_test(sanitizers nightly 7200 make -C ${CHECKOUT} sanitizer-test)
@@ -119,7 +119,7 @@ o2lab_test(slurm nightly 4500 ${LOCK_SLURM} lab/nightly/test.sh NEEDS root slurm
 o2lab_test(slurm-time-limit nightly 4500 ${LOCK_SLURM} lab/nightly/limit_test.sh NEEDS root slurmctld slurmd munged)
 o2lab_test(emulated-kvm-clock nightly 14400 runner/tests/nodes/kvm_clock_test.sh NEEDS gdb)
 foreach(release bookworm trixie)
-  set(HOSTS_TEST CASES=Heartbeat ${CHECKOUT}runner/tests/nodes/hosts_test.sh ${release} NEEDS root podman)
+  set(HOSTS_TEST CASES=Heartbeat ${CHECKOUT}runner/tests/nodes/hosts_test.sh ${release} NEEDS root podman micromamba)
   o2lab_test(fresh-${release} nightly 10800 env USERS=user ${HOSTS_TEST})
   o2lab_test(fresh-${release}-root nightly 10800 env USERS=root ${HOSTS_TEST})
 endforeach()

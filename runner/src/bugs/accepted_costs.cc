@@ -15,7 +15,7 @@ namespace o2lab {
 
 namespace {
 
-const CostMetric& cost_metric_named(const std::string& key, const std::string& entry_location) {
+const CostMetric& cost_metric_named(std::string_view key, const std::string& entry_location) {
   std::vector<std::string> keys;
   for (const CostMetric& metric : kCostMetrics) {
     if (key == metric.key) return metric;

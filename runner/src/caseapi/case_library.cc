@@ -66,7 +66,7 @@ void compile_case_library(const fs::path& source, const fs::path& library, const
   const fs::path output = scratch.path() / "case.so";
   // The program exports the symbols of its built-in cases. With -Bsymbolic-functions, a user's copy of a
   // built-in case calls its own functions instead.
-  std::vector<std::string> command{"g++", "-std=c++20",   "-fPIC", "-shared", "-Wl,-Bsymbolic-functions",
+  std::vector<std::string> command{"g++", "-std=c++23",   "-fPIC", "-shared", "-Wl,-Bsymbolic-functions",
                                    "-o",  output.native()};
   for (const char* include : {"runner/src", "", "cases", "runner/compat", "runner/compat/cases/bugs"})
     command.push_back("-I" + (repository / include).native());

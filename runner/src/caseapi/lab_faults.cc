@@ -137,7 +137,8 @@ class Lab::Injection final : public FaultRig {
   }
 
   Undo guard_of(EndFault end) const {
-    return kind_.has_duration() ? lab_.counting_guard({.unit = kind_.unit}, std::move(end)) : Undo(nullptr);
+    return kind_.has_duration() ? lab_.counting_guard({.fault = {}, .unit = kind_.unit}, std::move(end))
+                                : Undo(nullptr);
   }
 
   EndFault act_on(Node& node, FaultKind::NodeAction action) {

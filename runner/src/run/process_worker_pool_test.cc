@@ -20,6 +20,12 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::UnorderedElementsAre;
 
+RunRequest plain_run() {
+  RunRequest request;
+  request.args = {"run"};
+  return request;
+}
+
 // A worker without a lab: the name of the case decides how the worker responds.
 int fake_worker(int number, int fd, const StopFd& stop) {
   JsonLines lines(fd);
@@ -152,7 +158,7 @@ TEST_F(ProcessPoolTest, VerdictSurvivesAWorkerThatDiesWhileItShrinks) {
 
 TEST_F(ProcessPoolTest, JournalHasAFailureOnceDuringAndAfterItsShrinking) {
   ListStrategy strategy{"ShrinksKnownBug", "Shrinks"};
-  start({.workers = 2}).journal() = Journal(dir_.path(), {.args = {"run"}}, {});
+  start({.workers = 2}).journal() = Journal(dir_.path(), plain_run(), {});
   const Deadline deadline = Deadline::in_host_time(10s);
   pool_->run_until(strategy,
                    [&] { return !Journal::read(dir_.path()).run().cases.empty() || deadline.passed(); });
@@ -172,7 +178,7 @@ TEST_F(ProcessPoolTest, JournalHasAFailureOnceDuringAndAfterItsShrinking) {
 
 TEST_F(ProcessPoolTest, FailureStaysWhenTheBudgetEndsItsShrinking) {
   ListStrategy strategy{"Shrinks"};
-  start({.budget_end = HostClock::now() + 2s}).journal() = Journal(dir_.path(), {.args = {"run"}}, {});
+  start({.budget_end = HostClock::now() + 2s}).journal() = Journal(dir_.path(), plain_run(), {});
   pool_->run(strategy);
   pool_->finish(strategy);
   EXPECT_TRUE(pool_->is_out_of_time());

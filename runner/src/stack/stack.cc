@@ -68,10 +68,10 @@ std::string stack_error(const std::string& stack, const std::string& file_system
   return "";
 }
 
-const StackRow& stack_named(const std::string& name) {
+const StackRow& stack_named(std::string_view name) {
   for (const StackRow& row : stacks())
     if (name == row.name) return row;
-  fail(ErrorKind::input, "{}", stack_error(name, ""));
+  fail(ErrorKind::input, "{}", stack_error(std::string(name), ""));
 }
 
 std::string stack_requirements_error(const ClusterPlan& plan) {

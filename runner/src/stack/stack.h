@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "cluster/cluster.h"
@@ -137,7 +138,7 @@ struct StackRow {
 const std::vector<StackRow>& stacks();
 /// Returns the description of the cluster stack `name`. Throws ErrorKind::input with the list of valid names
 /// if `name` is unknown.
-const StackRow& stack_named(const std::string& name);
+const StackRow& stack_named(std::string_view name);
 inline const StackRow& stack_of(const Topology& topology) {
   return stack_named(topology.stack);
 }

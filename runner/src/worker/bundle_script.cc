@@ -42,7 +42,12 @@ std::string repro_script() {
 set -eu
 here=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
 )sh" + host_check_script("repro.sh") +
-         R"sh(export O2LAB_ROOT="$here"
+         R"sh(# The dynamic loader would exit with 1, as if the case had not failed.
+if ldd "$here/bin/o2lab" 2>&1 | grep -qE '(GLIBCXX|CXXABI)_.* not found'; then
+  echo "repro.sh: the libstdc++ of this host is too old for the bundle's program: install that of GCC 16" >&2
+  exit 3
+fi
+export O2LAB_ROOT="$here"
 exec "$here/bin/o2lab" repro "$here" "$@"
 )sh";
 }

@@ -8,6 +8,7 @@
 
 #include "base/error.h"
 #include "base/files/temporary_dir.h"
+#include "base/process/process.h"
 
 namespace o2lab {
 namespace case_bundle_test {
@@ -230,6 +231,25 @@ TEST(ReproScript, IsAScript) {
   const std::string script = repro_script();
   EXPECT_TRUE(script.starts_with("#!/bin/sh\n"));
   EXPECT_THAT(script, HasSubstr("${db:Status-Status}"));
+}
+
+TEST(ReproScript, ReportsAnOldLibraryAsAProblemOfTheHost) {
+  const TemporaryDir dir(fs::temp_directory_path());
+  const fs::path bin = dir.path() / "bin";
+  fs::create_directory(bin);
+  write_file(dir.path() / "repro.sh", repro_script(), 0755);
+  for (const char* program : {"dpkg-query", "getent", "ldd", "o2lab"})
+    write_file(bin / program, "#!/bin/sh\necho installed\n", 0755);
+  const auto run = [&] {
+    return run_program({"env", "PATH=" + bin.native() + ":/usr/bin", dir.path() / "repro.sh"},
+                       Deadline::in_host_time(60s));
+  };
+  EXPECT_TRUE(run().status.ok());
+
+  write_file(bin / "ldd", "#!/bin/sh\necho \"version 'GLIBCXX_3.4.35' not found\" >&2\n", 0755);
+  const ProgramResult refused = run();
+  EXPECT_FALSE(refused.status.ok());
+  EXPECT_THAT(refused.out, HasSubstr("install that of GCC 16"));
 }
 
 }  // namespace case_bundle_test

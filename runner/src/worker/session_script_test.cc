@@ -27,7 +27,7 @@ class SessionScript : public testing::Test {
   }
 
   CaseSpec spec_;
-  RecordedSession session_{.settling_time = 40s, .mount_command = "mount /mnt"};
+  RecordedSession session_{.steps = {}, .ended = {}, .settling_time = 40s, .mount_command = "mount /mnt"};
   std::vector<Event> events_;
 };
 

@@ -14,5 +14,8 @@ mapfile -t files < <({ git diff --name-only --diff-filter=d "$base"; git ls-file
 ((${#files[@]} > 0)) || exit 0
 cmake -S runner -B build/lint -G Ninja -DO2LAB_PCH=OFF -DO2LAB_TOGETHER=OFF >/dev/null
 printf 'clang-tidy: %d files changed since %s\n' "${#files[@]}" "$(git describe --always "$base")"
+# clang would take the C++ library of Debian's GCC.
+gcc_dir=$(dirname "$("${CXX:-g++}" -print-libgcc-file-name)")
 # clang-tidy prints its findings on stdout. Stderr has only notes about suppressed warnings.
-printf '%s\n' "${files[@]}" | xargs -P "$(nproc)" -n 2 clang-tidy -p build/lint --quiet 2>/dev/null
+printf '%s\n' "${files[@]}" |
+  xargs -P "$(nproc)" -n 2 clang-tidy-22 -p build/lint --quiet --extra-arg="--gcc-install-dir=$gcc_dir" 2>/dev/null

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Tests the precompiled headers (pch.cmake) and the totals of kernel-config/test.sh. Needs no VM and takes a few seconds.
+# Tests the precompiled headers (pch.cmake), the refusal of old tools, and the totals of kernel-config/test.sh. Needs no VM and
+# takes a few seconds.
 set -euo pipefail
 
 # shellcheck source=runner/tests/lib/lib.sh
@@ -8,13 +9,14 @@ source "$(dirname "$0")/../lib/lib.sh"
 trap 'rm -rf "$tmp" "$rt"' EXIT
 
 project="$tmp/my project"
+build=$project/build
 mkdir -p "$project" "$tmp/system"
 cat >"$project/CMakeLists.txt" <<CMAKE
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(small CXX)
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 include("$repository/runner/pch.cmake")
-add_compile_options("\$<\$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")
 add_executable(small main.cc)
 checked_precompile_headers(small <package.h>)
 CMAKE
@@ -37,18 +39,25 @@ compiles_nothing() { ninja -C "$build" >"$tmp/out" && ! grep -qE 'Building|Linki
 
 follows_upgrades() {
   install_header package.h '#define VALUE 1'
-  cmake -S "$project" -B "$build" -G Ninja -DCMAKE_CXX_COMPILER="$1" -DCMAKE_CXX_COMPILER_LAUNCHER=ccache >"$tmp/out" && builds_with 1 &&
+  cmake -S "$project" -B "$build" -G Ninja -DCMAKE_CXX_COMPILER_LAUNCHER=ccache >"$tmp/out" && builds_with 1 &&
     install_header package.h '#define VALUE 2' && builds_with 2 &&
     install_header added.h '#define VALUE 30' && install_header package.h '#include <added.h>' && builds_with 30 &&
     install_header added.h '#define VALUE 400' && builds_with 400 &&
     rm "$tmp/system/added.h" && install_header package.h '#define VALUE 5' && builds_with 5
 }
 
-for compiler in clang++ g++; do
-  build=$project/$compiler
-  check "$compiler: the precompiled header is rebuilt after a package upgrade" follows_upgrades "$compiler"
-  check "$compiler: an unchanged precompiled header is not rebuilt" compiles_nothing
-done
+check 'the precompiled header is rebuilt after a package upgrade' follows_upgrades
+check 'an unchanged precompiled header is not rebuilt' compiles_nothing
+
+is_refused() { # PROGRAM OUTPUT TEXT: PROGRAM, which prints OUTPUT, stops the build with one line that has TEXT
+  local status=0 bin=$tmp/old-$1
+  mkdir -p "$bin"
+  printf '#!/bin/sh\necho "%s"\n' "$2" >"$bin/$1" && chmod +x "$bin/$1"
+  PATH=$bin:$PATH "$repository/runner/build.sh" g++ '' >"$tmp/out" 2>&1 || status=$?
+  [[ $status == 3 && $(wc -l <"$tmp/out") == 1 ]] && grep -qF "$3" "$tmp/out"
+}
+check 'an old GCC is refused' is_refused g++ 14.2.0 'needs GCC 16 or later, but g++ is 14.2.0'
+check 'an old CMake is refused' is_refused cmake 'cmake version 4.3.4' 'needs CMake 4.4 or later, but cmake is 4.3.4'
 
 check 'kernel-config/test.sh counts tests, not their assertions' \
   test "$("$repository/kernel-config/test.sh" every_patch_is_listed)" = '1 passed, 0 failed, 0 skipped'
