@@ -5,7 +5,7 @@
 # Usage: [VARIABLE=VALUE…] runner/tests/nodes/container_test.sh [ARGUMENT of make…]
 #   CASES='Fencing.*'                the cases to run; default: one heartbeat case
 #   KEEP=DIRECTORY                   keep the clone and the caches there, and reuse the caches next time
-#   O2LAB_ENGINE, O2LAB_BASE_IMAGE   as for lab/container/o2lab
+#   O2LAB_ENGINE, O2LAB_*_IMAGE      as for lab/container/o2lab
 set -euo pipefail
 
 # lib.sh wants a program, which this host need not have built.

@@ -43,14 +43,14 @@ container=$repository/lab/container/o2lab
 fake_program engine podman "echo \"\$*\" >>$tmp/engine-calls; case \$1 in inspect | image) exit 1 ;; build) echo status \$BUILD_STATUS >&2; exit \$BUILD_STATUS ;; esac"
 mkdir "$tmp/temporary"
 in_container=(env XDG_CACHE_HOME="$tmp/cache" XDG_STATE_HOME="$tmp/state" TMPDIR="$tmp/temporary" O2LAB_ENGINE="$tmp/engine/podman"
-  O2LAB_BASE_IMAGE=localhost/base http_proxy=http://user:secret@127.0.0.1:1)
+  O2LAB_BASE_IMAGE=localhost/base O2LAB_MICROMAMBA_IMAGE=localhost/micromamba http_proxy=http://user:secret@127.0.0.1:1)
 check 'arm64: the container refuses' fails_with 'this host is aarch64' "${in_container[@]}" PATH="$tmp/arm:$PATH" "$container" make
 check 'container: a failed build guesses no cause' fails_with 'see the error above' "${in_container[@]}" BUILD_STATUS=1 "$container" make
 check "container: the output has the engine's error" grep -qx 'status 1' "$tmp/out"
 check 'container: a failed build leaves nothing' test -z "$(ls "$tmp/temporary")"
 "${in_container[@]}" BUILD_STATUS=0 "$container" make 2>/dev/null </dev/null
-check 'container: the build gets the base image and the proxy' \
-  grep -q '^build --build-arg=BASE=localhost/base --build-arg=http_proxy ' "$tmp/engine-calls"
+check 'container: the build gets both images and the proxy' \
+  grep -q '^build --build-arg=BASE=localhost/base --build-arg=MICROMAMBA=localhost/micromamba --build-arg=http_proxy ' "$tmp/engine-calls"
 check 'container: the command gets the proxy' grep -q '^exec .* --env=http_proxy ' "$tmp/engine-calls"
 check "container: the proxy's password is on no command line" test "$(grep -c secret "$tmp/engine-calls")" = 0
 
