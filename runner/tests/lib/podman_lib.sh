@@ -73,6 +73,15 @@ copy_apt_settings() {
     podman exec --interactive --user root "$container" sh -c 'cat >/etc/apt/apt.conf.d/99host'
 }
 
+# copy_micromamba: gives the container the host's micromamba. The host's local CA certificates come with it, because a proxy may
+# need them for HTTPS. They take effect when ca-certificates is installed, or with update-ca-certificates.
+copy_micromamba() {
+  local program certificates=/usr/local/share/ca-certificates
+  program=$(command -v micromamba) || { echo 'micromamba is not in PATH: install it (https://mamba.readthedocs.io)' >&2 && return 1; }
+  podman cp "$(realpath "$program")" "$container:/usr/local/bin/micromamba" || return
+  [[ ! -d $certificates ]] || podman cp "$certificates" "$container:${certificates%/*}"
+}
+
 # start_container RELEASE [OPTION of `podman run`…]: starts a container with Docker's defaults, and sets $container to its name.
 # As in a job of GitHub Actions, PID 1 is `tail -f /dev/null`, which reaps no orphans; the option --init adds a PID 1 that does.
 # The container shares the host's network, so that it reaches the same mirror. Debian's snapshot archive is a closed port.

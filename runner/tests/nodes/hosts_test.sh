@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Runs the README's commands in a fresh Debian container with Docker's defaults (lib/podman_lib.sh), in a clone of HEAD with an empty
-# cache. Can also test the o2lab package there. Needs root and podman, and about an hour for each release and user.
+# cache. Can also test the o2lab package there. Needs root, podman and micromamba, and about an hour for each release and user.
 # Usage: [VARIABLE=VALUE…] runner/tests/nodes/hosts_test.sh [RELEASE…]      (releases: bookworm trixie; default: both)
 #   USERS=root            run only as root, who has no sudo, or only as `user`, an ordinary user with sudo; default: both
 #   CASES='Heartbeat.*'   run only these cases in `make lab-test`
@@ -67,19 +67,27 @@ start_debian() {
 
 # install_prerequisites: installs only what the README asks for, and removes the package lists again, as a Dockerfile does.
 install_prerequisites() {
-  local packages='git make'
+  local packages='git make ca-certificates'
   if [[ $user != root ]]; then
     packages+=' sudo'
     in_container root "test -e /etc/sudoers.d/$user" || add_container_user "$user" || return
   fi
-  in_container root "hash $packages 2>/dev/null || { apt-get update -q &&
+  in_container root "dpkg -s $packages &>/dev/null || { apt-get update -q &&
     DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends $packages && rm -r /var/lib/apt/lists/*; }" &&
     in_container root 'if [[ -e /dev/kvm ]]; then chmod 666 /dev/kvm; fi'
 }
 
+# install_toolchain: installs GCC and CMake in the versions that the README asks for, unless KEEP has them from the same script.
+install_toolchain() {
+  copy_micromamba && write_container_file /tmp/install-toolchain.sh <"$repository/lab/container/install-toolchain.sh" &&
+    in_container root 'cmp -s {/tmp/,}install-toolchain.sh ||
+      { update-ca-certificates && bash /tmp/install-toolchain.sh && cp /tmp/install-toolchain.sh .; }'
+}
+
 # set_up_debian NAME: starts a container in which the user has a fresh clone of HEAD.
 set_up_debian() {
-  start_debian "$1" && install_prerequisites && write_container_file /tmp/o2lab.bundle <"$tmp/o2lab.bundle" &&
+  start_debian "$1" && install_prerequisites && install_toolchain &&
+    write_container_file /tmp/o2lab.bundle <"$tmp/o2lab.bundle" &&
     as_user 'rm -rf o2lab && git -c init.defaultBranch=main -c advice.detachedHead=false clone -q /tmp/o2lab.bundle o2lab'
 } >"$logs/$1.log" 2>&1
 
@@ -177,6 +185,7 @@ done
 ((EUID == 0)) || die 3 'run this script as root'
 command -v mmdebstrap >/dev/null || die 3 'mmdebstrap is missing; make deps installs it'
 command -v podman >/dev/null || die 3 'podman is missing; make hosts-test installs it'
+command -v micromamba >/dev/null || die 3 'micromamba is not in PATH: install it (https://mamba.readthedocs.io)'
 mkdir -p "$logs"
 chown --reference="$repository" "$repository/results" "$logs"
 if [[ -n ${KEEP:-} ]]; then mkdir -p "$KEEP" && KEEP=$(realpath "$KEEP"); fi
