@@ -3,6 +3,7 @@
 # .github/workflows/o2lab.yml, and set O2LAB_REPOSITORY and O2LAB_REF. The manual is lab/docs/ci.md of o2lab.
 # A private o2lab needs a `token:` in each of its checkout steps. On runners without /dev/kvm, remove `--device /dev/kvm`.
 # The build job needs 16 GiB of disk. If a standard runner has less free space, give that job a larger one in `runs-on`.
+# The image is Debian 13 with micromamba, which installs GCC 16 and CMake 4.4. Each job needs the libstdc++ of that GCC.
 name: o2lab
 on:
   pull_request:
@@ -30,7 +31,7 @@ env:
 jobs:
   build:
     runs-on: ubuntu-24.04
-    container: {image: 'debian:trixie', options: --init --device /dev/kvm}
+    container: {image: 'mambaorg/micromamba:2-debian13', options: --init --user root --device /dev/kvm}
     timeout-minutes: 240 # up to four whole kernels, and up to an hour to compare KVM with emulation
     steps:
       - run: apt-get update -q && apt-get install -y -q --no-install-recommends ca-certificates git make zstd
@@ -38,6 +39,7 @@ jobs:
         with: {path: linux, fetch-depth: 2}
       - uses: actions/checkout@v5
         with: {repository: '${{ env.O2LAB_REPOSITORY }}', ref: '${{ env.O2LAB_REF }}', path: o2lab}
+      - run: o2lab/lab/container/install-toolchain.sh
       - uses: actions/cache@v5
         with:
           path: |
@@ -55,7 +57,7 @@ jobs:
     needs: build
     if: ${{ !cancelled() }}
     runs-on: ubuntu-24.04
-    container: {image: 'debian:trixie', options: --init --device /dev/kvm}
+    container: {image: 'mambaorg/micromamba:2-debian13', options: --init --user root --device /dev/kvm}
     timeout-minutes: 350
     strategy:
       fail-fast: false
@@ -67,6 +69,7 @@ jobs:
       - run: apt-get update -q && apt-get install -y -q --no-install-recommends ca-certificates git make zstd
       - uses: actions/checkout@v5
         with: {repository: '${{ env.O2LAB_REPOSITORY }}', ref: '${{ env.O2LAB_REF }}', path: o2lab}
+      - run: o2lab/lab/container/install-toolchain.sh
       - uses: actions/download-artifact@v7
         with: {name: step-build, path: o2lab/results/ci}
       - run: make -C o2lab ci-shard
@@ -92,12 +95,13 @@ jobs:
     needs: [build, shard]
     if: ${{ !cancelled() }}
     runs-on: ubuntu-24.04
-    container: {image: 'debian:trixie', options: --init --device /dev/kvm}
+    container: {image: 'mambaorg/micromamba:2-debian13', options: --init --user root --device /dev/kvm}
     timeout-minutes: 120
     steps:
       - run: apt-get update -q && apt-get install -y -q --no-install-recommends ca-certificates git make zstd
       - uses: actions/checkout@v5
         with: {repository: '${{ env.O2LAB_REPOSITORY }}', ref: '${{ env.O2LAB_REF }}', path: o2lab}
+      - run: o2lab/lab/container/install-toolchain.sh
       - uses: actions/download-artifact@v7
         with: {pattern: 'step-*', path: o2lab/results/ci, merge-multiple: true}
       - uses: actions/cache/restore@v5

@@ -2,7 +2,8 @@
 # GitLab CI for a kernel tree: tests merge requests, and every scheduled pipeline. Copy this file to .gitlab-ci.yml or include it
 # there, and set O2LAB_URL and O2LAB_REF. The manual is lab/docs/ci.md of o2lab.
 .o2lab:
-  image: debian:trixie
+  # Debian 13 with micromamba, which installs GCC 16 and CMake 4.4. Each job needs the libstdc++ of that GCC.
+  image: {name: 'mambaorg/micromamba:2-debian13', entrypoint: [''], docker: {user: root}}
   tags: [kvm] # runners that pass /dev/kvm to their jobs; without this line, any runner may take a job, and emulates the nodes
   variables:
     O2LAB_URL: https://gitlab.example.org/OWNER/o2lab.git
@@ -27,6 +28,7 @@
   before_script:
     - apt-get update -q && apt-get install -y -q --no-install-recommends ca-certificates git make zstd
     - git init -q o2lab && git -C o2lab pull -q --depth 1 "$O2LAB_URL" "$O2LAB_REF"
+    - o2lab/lab/container/install-toolchain.sh
 
 o2lab-build:
   extends: .o2lab

@@ -34,7 +34,10 @@ for system in github gitlab; do
     check "$name: one build, SHARDS shards and one report run" plan_has \
       '[.[].steps[].arguments[] | scan("make -C o2lab ci-\\w+")[17:]] == ["build", (range(.[0].env.SHARDS | tonumber) | "shard"), "report"]'
     check "$name: the shards are numbered from 1" plan_has '[.[].env.SHARD | values | tonumber] == [range(.[0].env.SHARDS | tonumber) + 1]'
-    check "$name: each job has KVM and an init process" plan_has 'all(.options == ["--init", "--device", "/dev/kvm"])'
+    check "$name: each job has KVM and an init process, and runs as root" plan_has \
+      'all(.options == ["--init", "--user", "root", "--device", "/dev/kvm"])'
+    check "$name: each job installs the toolchain before it runs make" plan_has \
+      'all([.steps[].arguments[] | scan("install-toolchain|make -C")] == ["install-toolchain", "make -C"])'
     check "$name: the report also runs after a failed job" plan_has 'last.runs_after_failure or (.[:-1] | all(.may_fail))'
     check "$name: a failed report fails the pipeline" plan_has 'last.may_fail | not'
     jq '[.[].steps[] | select(.action == "save_cache" and (.arguments[0] | contains("history")))]' "$tmp/plan" >"$tmp/saves"

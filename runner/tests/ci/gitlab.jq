@@ -54,11 +54,14 @@ def jobs($id):
   | ([$id, $index // empty] | map(tostring) | join("-")) as $name
   | (predefined_variables + if $index then {CI_NODE_INDEX: $index} else {} end + .variables + $rule.variables) as $variables
   | ($variables | map_values(expand($variables)) | check_runner_variables) as $env
+  | (.image | only_keys(["name", "entrypoint", "docker"])) as $image
+  | ($image.entrypoint | only_values([[""]])) as $_
   | {
       $id, $name, $needs, runs_after_failure: false, may_fail: (.allow_failure // false), minutes: (.timeout // "1h" | minutes),
-      image, workspace: $env.CI_PROJECT_DIR, $env, steps: [steps($id; $name; $env)],
+      image: $image.name, workspace: $env.CI_PROJECT_DIR, $env, steps: [steps($id; $name; $env)],
       # The runner with the tag kvm is configured as lab/docs/ci.md says.
       options: [(select($env.FF_USE_INIT_WITH_DOCKER_EXECUTOR == "true") | "--init"),
+                ($image.docker // empty | "--user", only_keys(["user"]).user),
                 (.tags | as_list[] | only_values(["kvm"]) | "--device", "/dev/kvm")]
     };
 

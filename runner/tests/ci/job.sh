@@ -3,7 +3,8 @@
 # Runs one job of a plan (plan.jq) in a fresh container, and measures it. The git server is in $server, and the files of the
 # pipeline go to $pipeline. storage.sh has the steps for caches and artifacts.
 
-declare -A release_of_image=([debian:trixie]=trixie)
+# Each image is replaced by a fresh Debian of this release, with the micromamba of the host.
+declare -A release_of_image=([mambaorg/micromamba:2-debian13]=trixie)
 
 # read_list ARRAY JSON FILTER: the elements may have several lines.
 read_list() { mapfile -d '' "$1" < <(jq -j "$3"' | tostring + "\u0000"' <<<"$2"); }
@@ -49,7 +50,8 @@ start_job_container() { # JOB
   mkdir -p "$pipeline/mounts"/{workspace,github/home}
   start_container "${release_of_image[$image]}" --rm --timeout "$(jq '.minutes * 60' <<<"$1")" --workdir "$workspace" \
     --volume "$pipeline/mounts/workspace:$workspace" --volume "$pipeline/mounts/github:/github" \
-    --volume "$server:/srv/git:ro" --volume "$server/gitconfig:/etc/gitconfig:ro" "${variables[@]}" "${options[@]}"
+    --volume "$server:/srv/git:ro" --volume "$server/gitconfig:/etc/gitconfig:ro" "${variables[@]}" "${options[@]}" &&
+    copy_micromamba
 }
 
 run_steps() { # JOB
