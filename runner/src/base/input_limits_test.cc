@@ -189,20 +189,16 @@ TEST(RegexLimits, ExpressionMayHaveExactlyTheLimit) {
   EXPECT_THAT(input_error_of([] { const Pattern tried(repeated("(", 4096)); }), HasSubstr("not a valid"));
 }
 
-TEST(RegexLimits, MatchDoesNotOverflowTheStack) {
-  const auto check = [] {
-    const std::string text(4 * kMiB, 'a');
-    const Pattern any(".*");
-    EXPECT_TRUE(any.match_whole(text.substr(0, 4096)));
-    EXPECT_FALSE(Pattern("b").find_first(text.substr(0, 100'000))) << "a long text alone needs no stack";
-    EXPECT_THAT(input_error_of([&] { any.match_whole(text); }), EndsWith("shorten it"));
-    EXPECT_THAT(input_error_of([&] { any.find_first(text); }), EndsWith("shorten it"));
-    EXPECT_THAT(input_error_of([&] { any.replace_all(text, ""); }), EndsWith("shorten it"));
-    const Pattern deep(repeated("(", 500) + "." + repeated(")", 500) + "*");
-    EXPECT_THAT(input_error_of([&] { deep.match_whole(text.substr(0, 2000)); }), EndsWith("shorten it"));
-  };
-  // The stack of the main thread may be unlimited.
-  std::jthread(check).join();
+TEST(RegexLimits, MatchNeedsLimitedMemory) {
+  const std::string text(4 * kMiB, 'a');
+  const Pattern any(".*");
+  EXPECT_TRUE(any.match_whole(text.substr(0, 50'000)));
+  EXPECT_FALSE(Pattern("b").find_first(text.substr(0, 100'000))) << "a long text alone needs no memory";
+  EXPECT_THAT(input_error_of([&] { any.match_whole(text); }), EndsWith("shorten it"));
+  EXPECT_THAT(input_error_of([&] { any.find_first(text); }), EndsWith("shorten it"));
+  EXPECT_THAT(input_error_of([&] { any.replace_all(text, ""); }), EndsWith("shorten it"));
+  const Pattern deep(repeated("(", 500) + "." + repeated(")", 500) + "*");
+  EXPECT_THAT(input_error_of([&] { deep.match_whole(text.substr(0, 2000)); }), EndsWith("shorten it"));
 }
 
 }  // namespace input_limits_test

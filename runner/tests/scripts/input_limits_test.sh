@@ -140,7 +140,6 @@ sed "s/^verdict = .*/verdict = \"$(repeated '(' $((${regex_limit% *} + 1)))\"/" 
 refused 'a long regular expression' "bug.toml:[0-9]+: symptom.verdict: .*longer than $regex_limit" lab repro mine
 rm cases/bugs/mine/bug.toml
 echo "$(repeated a 1000000) | cases | lab | | " >table
-(($(ulimit -s | sed s/unlimited/99999/) <= 8192)) || ulimit -s 8192
 refused 'a long name in a table' 'table:1: .*too long for a regular expression' lab nightly --table table --dir nights
 
 summary

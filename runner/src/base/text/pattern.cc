@@ -6,7 +6,7 @@
 #include <regex>
 
 #include "base/input_limits.h"
-#include "base/text/stack_checking_iterator.h"
+#include "base/text/counted_iterator.h"
 #include "base/text/strings.h"
 
 namespace o2lab {
@@ -17,7 +17,7 @@ struct Pattern::Compiled {
 
 namespace {
 
-using RegexMatch = std::match_results<StackCheckingIterator>;
+using RegexMatch = std::match_results<CountedIterator>;
 
 std::optional<Pattern::Match> match_of(const RegexMatch& found) {
   if (found.empty()) return std::nullopt;
@@ -36,8 +36,8 @@ std::regex compile_regex(const std::string& expression) try {
 /// Calls `algorithm` with the begin and the end of the text.
 template <class Algorithm>
 void run_regex_on(const std::string& text, const Algorithm& algorithm) try {
-  algorithm(StackCheckingIterator(text.data()), StackCheckingIterator(text.data() + text.size()));
-} catch (const StackExhausted&) {
+  algorithm(CountedIterator(text.data()), CountedIterator(text.data() + text.size()));
+} catch (const TooManyPositions&) {
   throw TextTooLongToMatch(text);
 }
 

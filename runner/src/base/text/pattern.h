@@ -11,8 +11,8 @@
 
 namespace o2lab {
 
-/// Matching would overflow the stack, which takes a text of thousands of characters. The caller can put the
-/// text's location in front of the message.
+/// Matching would need too much memory, which takes a text of thousands of characters. The caller can put
+/// the text's location in front of the message.
 struct TextTooLongToMatch : Error {
   explicit TextTooLongToMatch(const std::string& text);
 };
