@@ -141,7 +141,7 @@ void sort_shared_disks(void) {
   for (size_t i = 0; i < count; i++) {
     char path[64];
     char target[256] = "";
-    snprintf(path, sizeof(path), "/sys/block/%s/device", disks[i].block);
+    snprintf(path, sizeof(path), "/sys/block/%.15s/device", disks[i].block);
     ssize_t length = readlink(path, target, sizeof(target) - 1);
     snprintf(devices[i], sizeof(devices[i]), "%.31s", length > 0 ? strrchr(target, '/') + 1 : "");
     write_kernel_attribute("/sys/bus/scsi/drivers/sd/unbind", devices[i]);

@@ -168,7 +168,7 @@ std::string syzbot_title(const std::string& report) {
     const std::string name = syzbot_name_of(*kind, bodies, headline);
     if (name.empty()) return kernel_report_title(*kind, bodies, headline);
     const std::string function = guilty_function(bodies, headline);
-    return function.empty() ? name : name + " in " + function;
+    return function.empty() ? name : fmt::format("{} in {}", name, function);
   }
   return {};
 }

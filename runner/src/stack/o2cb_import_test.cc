@@ -46,7 +46,7 @@ TEST_F(O2cbImport, ReadsBothFilesByNameOrFromADirectory) {
   const std::string defaults =
       save("etc/default/o2cb",
            "# text\nO2CB_BOOTCLUSTER=\"prod\"\nO2CB_HEARTBEAT_THRESHOLD=61\nO2CB_IDLE_TIMEOUT_MS=\n");
-  for (const std::string& argument : {dir.path().native(), conf + "," + defaults}) {
+  for (const std::string& argument : {dir.path().native(), fmt::format("{},{}", conf, defaults)}) {
     const Topology topology = find_topology(argument);
     EXPECT_EQ(topology.cluster, "prod");
     EXPECT_EQ(topology.nodes, 5);

@@ -60,7 +60,8 @@ TEST(XfstestsReport, TestInterruptedByASignalFails) {
   // `check` lists it under "Ran" only.
   const std::string summary = "Ran: generic/001 generic/004\nInterrupted!\nPassed all 2 tests\n";
   for (const char* begun : {"generic/004        ", "generic/004 2s ... "}) {
-    const TestReport report = read(kHead + summary, kBegin + "generic/001 4s ...  3s\n" + begun + summary);
+    const TestReport report =
+        read(kHead + summary, fmt::format("{}generic/001 4s ...  3s\n{}{}", kBegin, begun, summary));
     EXPECT_THAT(results(report), ElementsAre("generic/001 pass", "generic/004 fail"));
     EXPECT_EQ(report.tests.back().text, "it had not ended when xfstests was interrupted");
   }

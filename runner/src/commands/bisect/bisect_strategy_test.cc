@@ -20,7 +20,7 @@ class BisectStrategyTest : public StrategyTest {
   }
   /// Returns the exit code.
   std::optional<int> bisect(const std::function<bool(int patches)>& fails,
-                            std::optional<BisectRecord> resumed = {}) {
+                            const std::optional<BisectRecord>& resumed = {}) {
     std::vector<SeriesPatch> patches;
     for (int number = 1; number <= 8; ++number) patches.push_back({fmt::format("p{}", number), ""});
     const auto build = [this](size_t count, std::FILE*) {

@@ -24,7 +24,7 @@ class ReproEach : public testing::Test {
     const std::unique_ptr<std::FILE, int (*)(std::FILE*)> out(std::tmpfile(), std::fclose);
     const int code = reproduce_each_bug(
         bugs_, one, [this] { return stopped_; }, out.get());
-    std::rewind(out.get());
+    EXPECT_EQ(std::fseek(out.get(), 0, SEEK_SET), 0);
     for (int c = std::fgetc(out.get()); c != EOF; c = std::fgetc(out.get())) output_ += static_cast<char>(c);
     return code;
   }

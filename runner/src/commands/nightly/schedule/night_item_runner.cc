@@ -40,7 +40,7 @@ class ItemRunner {
 
   std::optional<ChildJob> next_job() {
     for (std::vector<std::string> due; !(due = due_items(night_, row_, attempted_)).empty();) {
-      const std::string item = due.front();
+      const std::string& item = due.front();
       attempted_.insert(item);
       ItemCommand next = kind_.command(night_, row_, item, dir_ / item);
       if (!retried_.contains(item)) write_file(log_of(item), next.skip_reason);
