@@ -25,6 +25,11 @@ if [ -n "$missing" ] && command -v dpkg-query >/dev/null; then
   echo "{0}: packages are missing (names as in {2}): apt-get install --no-install-recommends$missing" >&2
   exit 3
 fi
+# The dynamic loader would exit with 1, which reads as the result of a case.
+if ldd "$here/bin/o2lab" 2>&1 | grep -qE '(GLIBCXX|CXXABI|GCC)_.* not found'; then
+  echo "{0}: the libstdc++ or libgcc_s of this host is too old for o2lab: install those of GCC 16" >&2
+  exit 3
+fi
 # When run as root, libvirt 9.0 looks up this user before it reads its configuration.
 if [ "$(id -u)" = 0 ] && ! getent passwd libvirt-qemu >/dev/null; then
   echo "{0}: libvirt needs the system user libvirt-qemu; create it with: useradd --system --user-group --no-create-home --shell /usr/sbin/nologin libvirt-qemu" >&2
@@ -42,12 +47,7 @@ std::string repro_script() {
 set -eu
 here=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
 )sh" + host_check_script("repro.sh") +
-         R"sh(# The dynamic loader would exit with 1, as if the case had not failed.
-if ldd "$here/bin/o2lab" 2>&1 | grep -qE '(GLIBCXX|CXXABI)_.* not found'; then
-  echo "repro.sh: the libstdc++ of this host is too old for the bundle's program: install that of GCC 16" >&2
-  exit 3
-fi
-export O2LAB_ROOT="$here"
+         R"sh(export O2LAB_ROOT="$here"
 exec "$here/bin/o2lab" repro "$here" "$@"
 )sh";
 }

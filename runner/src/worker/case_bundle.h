@@ -82,7 +82,7 @@ std::vector<BundleFile> list_bundle_files(const BundleSource& source, const fs::
                                           const std::map<std::string, std::string>& missing);
 
 /// Returns shell code that checks the host's prerequisites. If one is missing, the code prints the remedy,
-/// prefixed with the name `script`, and exits with 3.
+/// prefixed with the name `script`, and exits with 3. The program must be `$here/bin/o2lab`.
 std::string host_check_script(std::string_view script);
 
 /// Returns the text of a bundle's repro.sh. The script checks for missing Debian packages and then runs the

@@ -246,10 +246,10 @@ TEST(ReproScript, ReportsAnOldLibraryAsAProblemOfTheHost) {
   };
   EXPECT_TRUE(run().status.ok());
 
-  write_file(bin / "ldd", "#!/bin/sh\necho \"version 'GLIBCXX_3.4.35' not found\" >&2\n", 0755);
+  write_file(bin / "ldd", "#!/bin/sh\necho \"version 'GCC_13.0.0' not found\" >&2\n", 0755);
   const ProgramResult refused = run();
   EXPECT_FALSE(refused.status.ok());
-  EXPECT_THAT(refused.out, HasSubstr("install that of GCC 16"));
+  EXPECT_THAT(refused.out, HasSubstr("install those of GCC 16"));
 }
 
 }  // namespace case_bundle_test

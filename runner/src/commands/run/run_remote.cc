@@ -62,6 +62,7 @@ std::string remote_launcher_script() {
 set -eu
 unset CDPATH
 cd "$(dirname -- "$0")"
+here=$PWD
 )sh" + host_check_script(kRemoteScriptName) +
          R"sh(exec 3<&0 9>lock
 if ! flock -n 9; then
