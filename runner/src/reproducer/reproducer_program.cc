@@ -83,8 +83,10 @@ fs::path compile_c_reproducer(const fs::path& file, const std::string& text) {
              fmt::format("#line 1 {}\n{}\n", json_text(nlohmann::json(file.filename().native())), text));
   const fs::path unbuffer = scratch.path() / "unbuffer.c";
   write_file(unbuffer, kUnbufferedOutputSource);
-  const ProgramResult compiled = run_c_compiler(
-      {"-O2", "-w", "-static", "-s", "-pthread", "-iquote", dir, "-o", output, source, unbuffer, "-lm"});
+  // Reproducers from reports are often old or careless C, which GCC rejects by default.
+  const ProgramResult compiled =
+      run_c_compiler({"-std=gnu17", "-fpermissive", "-O2", "-w", "-static", "-s", "-pthread", "-iquote", dir,
+                      "-o", output, source, unbuffer, "-lm"});
   if (!compiled.status.ok()) {
     const fs::path log = program.native() + ".log";
     write_file(log, compiled.out);

@@ -81,6 +81,8 @@ for command in run repro bisect 'try /dev/null --cases'; do
     $command "$tmp/broken.c" --results "$tmp/no-run"
 done
 XDG_CACHE_HOME=$tmp/c-cache refused 'run: a C program for arm64' 2 'arm64\.c: the program is for another architecture' run "$tmp/arm64.c"
+printf 'typedef int bool;\nint main() { char *p = 0x20000000; ftruncate(0, 0); return missing; }\n' >"$tmp/careless.c"
+XDG_CACHE_HOME=$tmp/c-cache refused 'run: old and careless C is no error' 2 'careless\.c:2:[0-9]+: error: .missing. undeclared' run "$tmp/careless.c"
 refused 'run: a syz program without syz-execprog' 2 'syz-execprog is neither in the same folder nor in PATH' run "$tmp/repro.syz"
 XDG_CACHE_HOME=$tmp/c-cache refused 'new-bug: a C program that does not compile' 2 'does not compile' new-bug broken --from-c "$tmp/broken.c"
 check 'new-bug: an invalid program creates no folder' test ! -e "$tree/cases/bugs/broken"
