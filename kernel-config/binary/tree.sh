@@ -60,7 +60,11 @@ check_tree_is_up_to_date() {
 
 add_probe_for_built_tree() { # DIR
   local -A Build=([source]=Source [series]='' [work]=$work [src]='')
+  local version compiler=()
   has_module ocfs2 || return 0
-  probe_build Build run_in_clean_env make -C "$built_tree" O2CB_SRC="$(source_of_built_tree)/fs/ocfs2/cluster"
+  # A module needs the compiler of its kernel, which is Debian's or the first in PATH.
+  version=$("$kernel_gcc" --version | sed -n '1s/^[^ ]* //p')
+  if grep -qsF "$version\"" "$built_tree/.config"; then compiler=(CC="$kernel_gcc"); fi
+  probe_build Build run_in_clean_env make -C "$built_tree" "${compiler[@]}" O2CB_SRC="$(source_of_built_tree)/fs/ocfs2/cluster"
   probe_install "$work/guest" "$1" "$work" "$release"
 }
