@@ -35,7 +35,7 @@ if [[ -e $cache ]] && ! grep -qE "^CMAKE_CXX_COMPILER:[A-Z]+=(.*/)?${compiler_na
 # dpkg-query fails if a pattern matches no package.
 libraries=$(dpkg-query -W -f '${db:Status-Status} ${Package}\n' "$@" 2>/dev/null | sed -n 's/^installed //p' | paste -sd' ') || true
 
-configure_cmake runner runner -DCMAKE_BUILD_TYPE=RelWithDebInfo -DCMAKE_CXX_COMPILER="$compiler" \
+CXX=$compiler configure_cmake runner runner -DCMAKE_BUILD_TYPE=RelWithDebInfo -DCMAKE_CXX_COMPILER="$compiler" \
   -DCMAKE_CXX_COMPILER_LAUNCHER=ccache -DCMAKE_C_COMPILER_LAUNCHER=ccache -DO2LAB_PACKAGES="$packages $libraries"
 run_step 'compiling o2lab' idle:1800 TERM lab/make/compile.sh build/runner o2lab
 ln -sfn runner/o2lab build/o2lab

@@ -29,7 +29,11 @@ build_kernel() {
 
 # configure_cmake SOURCE_DIR NAME OPTION…: configures build/NAME. The output of CMake is printed only if it fails.
 configure_cmake() {
-  local output
+  local output recorded=("build/$2"/CMakeFiles/*/CMakeCXXCompiler.cmake)
+  # CMake keeps the compiler that it found first, also after a newer one has been installed.
+  if [[ -e ${recorded[0]} ]] && ! grep -qF "CMAKE_CXX_COMPILER_VERSION \"$("${CXX:-g++}" -dumpfullversion)\"" "${recorded[@]}"; then
+    rm -rf "build/$2"
+  fi
   # On a full disk, the log lacks the error.
   output=$(cmake -S "$1" -B "build/$2" -G Ninja "${@:3}" 2>&1 | tee "build/$2-cmake.log") || {
     printf '%s\n' "$output" >&2

@@ -3,8 +3,8 @@
 # Runs clang-tidy on the C++ files that changed since BASE, including uncommitted ones. BASE is the first argument. The default is
 # the merge base with main, or the previous commit on main itself.
 set -euo pipefail
-unset CDPATH
-cd "$(dirname -- "$0")/../../.."
+# shellcheck source=lab/make/lib.sh
+source "$(dirname -- "$0")/../../../lab/make/lib.sh"
 
 base=${1:-$(git merge-base HEAD origin/main 2>/dev/null || git merge-base HEAD main)}
 [[ $(git rev-parse "$base") != $(git rev-parse HEAD) ]] || base=$(git rev-parse --verify -q 'HEAD~1') || exit 0
@@ -12,7 +12,8 @@ base=${1:-$(git merge-base HEAD origin/main 2>/dev/null || git merge-base HEAD m
 mapfile -t files < <({ git diff --name-only --diff-filter=d "$base"; git ls-files -o --exclude-standard; } |
   grep -E '^(runner/src|runner/mutants|cases)/.*\.cc$' | sort -u)
 ((${#files[@]} > 0)) || exit 0
-cmake -S runner -B build/lint -G Ninja -DO2LAB_PCH=OFF -DO2LAB_TOGETHER=OFF >/dev/null
+mkdir -p build
+configure_cmake runner lint -DO2LAB_PCH=OFF -DO2LAB_TOGETHER=OFF
 printf 'clang-tidy: %d files changed since %s\n' "${#files[@]}" "$(git describe --always "$base")"
 # clang would take the C++ library of Debian's GCC.
 gcc_dir=$(dirname "$("${CXX:-g++}" -print-libgcc-file-name)")

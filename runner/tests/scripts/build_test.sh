@@ -49,6 +49,17 @@ follows_upgrades() {
 check 'the precompiled header is rebuilt after a package upgrade' follows_upgrades
 check 'an unchanged precompiled header is not rebuilt' compiles_nothing
 
+forgets_other_compiler() (
+  mkdir -p "$tmp/checkout/lab/make" "$tmp/checkout/build/small/CMakeFiles/3.25.1"
+  cp "$repository/lab/make/lib.sh" "$tmp/checkout/lab/make"
+  # shellcheck source=/dev/null
+  source "$tmp/checkout/lab/make/lib.sh"
+  echo 'set(CMAKE_CXX_COMPILER_VERSION "12.2.0")' >build/small/CMakeFiles/3.25.1/CMakeCXXCompiler.cmake
+  touch build/small/old && configure_cmake "$project" small && [[ ! -e build/small/old ]] &&
+    touch build/small/new && configure_cmake "$project" small && [[ -e build/small/new ]]
+)
+check 'only a build directory of another compiler is discarded' forgets_other_compiler
+
 is_refused() { # PROGRAM OUTPUT TEXT: PROGRAM, which prints OUTPUT, stops the build with one line that has TEXT
   local status=0 bin=$tmp/old-$1
   mkdir -p "$bin"
