@@ -20,7 +20,7 @@ namespace {
 std::optional<std::string> first_matching_line(const std::string& text, const std::string& pattern) {
   if (pattern.empty()) return {};
   const Pattern wanted(pattern);
-  // Skip long lines: no reported symptom is that long, and std::regex would overflow the stack.
+  // Skip long lines: no reported symptom is that long, and std::regex would be slow.
   constexpr size_t kMaxLineLength = 2000;
   for (std::string line : split_lines(text)) {
     if (!line.empty() && line.back() == '\r') line.pop_back();

@@ -175,7 +175,7 @@ bool KnownFuzzBug::matches(const FuzzProgram& program, const FuzzFinding& findin
   if (detail.empty() && origin.empty() && volume.empty() && operations.empty() &&
       std::ranges::any_of(program.operations, is_special))
     return false;
-  // std::regex recurses for each character of a match.
+  // std::regex needs memory for each character of a match.
   constexpr size_t kMaxDetailBytes = 2000;
   return has_symptom(finding.symptom) && may_occur_in(program) &&
          Pattern(detail).find_first(finding.detail.substr(0, kMaxDetailBytes)) &&

@@ -20,8 +20,8 @@ namespace o2lab {
 
 namespace {
 
-/// Lines are cut to this length before std::regex sees them, because std::regex recurses for each character
-/// and would overflow the stack on a much longer line.
+/// Lines are cut to this length before std::regex sees them, because std::regex needs memory for each
+/// character and is slow on a much longer line.
 constexpr size_t kMaxRegexInputBytes = 2000;
 
 /// Replaces the values that differ between runs by placeholders: everything that mask_numbers() replaces, and
