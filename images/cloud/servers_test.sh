@@ -8,6 +8,7 @@
 #   update    boot Debian's kernel update with the new modules on one node at a time, while the other nodes write
 #   switch    replace the modules of node2 by ocfs2-membership-core-dkms
 #   failover  cut the power of node3 while it writes; it must be fenced, have its journal replayed, and rejoin
+#   plain     unmount on the last node and mount with a plain mount; then reboot that node with the manual's line in fstab
 #   modules   boot node3 with the kernel's stock modules; it must refuse to mount and report the reason
 #   removal   remove o2lab's packages as the manual describes, and mount with Debian's o2cb and disk heartbeat
 #   daily     grow the volume, add a service, and put node1 into standby for a corosync upgrade while a process uses the volume
@@ -28,7 +29,7 @@ manual=$here/../agent/o2member.8
 servers=$here/servers.sh
 state=${SERVERS:-$here/../../build/servers/state}
 acked=$state/acked # one file per writer, with the writes that were acknowledged as synced
-all_steps='up manual upgrade update switch failover modules removal daily split off'
+all_steps='up manual upgrade update switch failover plain modules removal daily split off'
 usual_steps=${all_steps/daily split /}
 keep=no release=() two=() nodes=(1 2 3)
 while [[ ${1:-} == --* ]]; do
@@ -194,6 +195,20 @@ step_failover() {
   wait_for "node${nodes[-1]} has the volume again" 600 has_volume "${nodes[-1]}"
 }
 
+step_plain() {
+  local last=${nodes[-1]} before
+  before=$(journal_replay_count)
+  if [ -n "${writer[$last]:-}" ]; then stop_writing "$last"; fi
+  on "$last" 'umount /srv/shared && mount /dev/disk/by-id/virtio-shared /srv/shared' </dev/null || fail 'the plain mount has failed'
+  has_volume "$last" </dev/null || fail "node$last has no volume after the plain mount"
+  manual_examples fstab | on "$last" 'cat >>/etc/fstab && systemctl daemon-reload'
+  reboot_under_load "$last"
+  wait_for "node$last has mounted the line in fstab" 600 on "$last" 'journalctl -b -u srv-shared.mount | grep Mounted'
+  (($(journal_replay_count) == before)) || fail "node$last has not unmounted cleanly"
+  on "$last" "sed -i '\$d' /etc/fstab && systemctl daemon-reload" </dev/null
+  check_acked_writes "$last"
+}
+
 boot_id_of() { on "$1" 'cat /proc/sys/kernel/random/boot_id' </dev/null; } # NODE
 
 step_daily() {
@@ -312,6 +327,7 @@ step_removal() {
   run_manual_commands o2cb
   for node in 1 2 3; do has_volume $node </dev/null || fail "node$node has no volume"; done
   if on 2 'modinfo -F version ocfs2 | grep .' </dev/null; then fail "node2 still has the modules of the DKMS package"; fi
+  on 2 '! dpkg --verify ocfs2-tools | grep mount.ocfs2' </dev/null || fail 'node2 lacks the original mount.ocfs2'
   ensure_writers 2 3
   check_acked_writes 1
 }
