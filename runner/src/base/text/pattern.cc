@@ -55,19 +55,23 @@ Pattern::~Pattern() = default;
 
 std::optional<Pattern::Match> Pattern::match_whole(const std::string& text) const {
   RegexMatch found;
-  run_regex_on(text, [&](auto begin, auto end) { std::regex_match(begin, end, found, compiled_->regex); });
+  run_regex_on(text, [&](const auto& begin, const auto& end) {
+    std::regex_match(begin, end, found, compiled_->regex);
+  });
   return match_of(found);
 }
 
 std::optional<Pattern::Match> Pattern::find_first(const std::string& text) const {
   RegexMatch found;
-  run_regex_on(text, [&](auto begin, auto end) { std::regex_search(begin, end, found, compiled_->regex); });
+  run_regex_on(text, [&](const auto& begin, const auto& end) {
+    std::regex_search(begin, end, found, compiled_->regex);
+  });
   return match_of(found);
 }
 
 std::string Pattern::replace_all(const std::string& text, const char* by) const {
   std::string out;
-  run_regex_on(text, [&](auto begin, auto end) {
+  run_regex_on(text, [&](const auto& begin, const auto& end) {
     std::regex_replace(std::back_inserter(out), begin, end, compiled_->regex, by);
   });
   return out;
