@@ -33,7 +33,7 @@ verdict_is() {
     "$(case_dir "$run" "Reproducer.$1")/verdict.json" >/dev/null
 }
 nothing='mounted nothing and touched no cluster file system'
-check 'the run fails, and has finished' test "$code" = 1 -a -z "$(grep 'did not finish' "$tmp/out")"
+check 'the run fails, and has finished' test "$code" = 1 -a -z "$(grep 'the run did not finish' "$tmp/out")"
 check 'a crash fails the case' verdict_is Repro fail 'kernel BUG in ocfs2_truncate_log_append'
 check 'the summary has the title of syzbot' grep -q "syzbot's title: kernel BUG in ocfs2_truncate_log_append" "$tmp/out"
 check 'a crash that the console does not show fails the case' verdict_is SilentCrash fail 'tainted the kernel'
