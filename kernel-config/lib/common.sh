@@ -18,8 +18,8 @@ locate_cache() {
 # The source directories whose modules can be built without the rest of the kernel, as a regular expression.
 module_dirs='fs/ocfs2|fs/dlm|fs/gfs2'
 
-# Kernels are compiled with Debian's own GCC, whichever is first in PATH. Modules must match Debian's kernel binaries, and the old
-# trees of bug reports and bisections do not compile with GCC 15 or later.
+# Kernels are compiled with Debian's own GCC, even if another is first in PATH. Modules must match Debian's kernel binaries, and the
+# old trees of bug reports and bisections do not compile with GCC 15 or later.
 kernel_gcc=/usr/bin/gcc
 
 # The default version of Debian's kernel.
