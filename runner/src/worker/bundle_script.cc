@@ -26,8 +26,8 @@ if [ -n "$missing" ] && command -v dpkg-query >/dev/null; then
   exit 3
 fi
 # The dynamic loader would exit with 1, which reads as the result of a case.
-if ldd "$here/bin/o2lab" 2>&1 | grep -qE '(GLIBCXX|CXXABI|GCC)_.* not found'; then
-  echo "{0}: the libstdc++ or libgcc_s of this host is too old for o2lab: install those of GCC 16" >&2
+if command -v ldd >/dev/null && library=$(LC_ALL=C ldd "$here/bin/o2lab" 2>&1 | grep -m1 'not found'); then
+  echo "{0}: a library is missing or too old ($library): for libstdc++ and libgcc_s, install those of GCC 16" >&2
   exit 3
 fi
 # When run as root, libvirt 9.0 looks up this user before it reads its configuration.

@@ -250,6 +250,9 @@ TEST(ReproScript, ReportsAnOldLibraryAsAProblemOfTheHost) {
   const ProgramResult refused = run();
   EXPECT_FALSE(refused.status.ok());
   EXPECT_THAT(refused.out, HasSubstr("install those of GCC 16"));
+
+  write_file(bin / "ldd", "#!/bin/sh\necho 'libfmt.so.9 => not found'\n", 0755);
+  EXPECT_THAT(run().out, HasSubstr("missing or too old (libfmt.so.9 => not found)"));
 }
 
 }  // namespace case_bundle_test
