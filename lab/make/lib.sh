@@ -29,9 +29,10 @@ build_kernel() {
 
 # configure_cmake SOURCE_DIR NAME OPTION…: configures build/NAME. The output of CMake is printed only if it fails.
 configure_cmake() {
-  local output recorded=("build/$2"/CMakeFiles/*/CMakeCXXCompiler.cmake)
+  local output version recorded=("build/$2"/CMakeFiles/*/CMakeCXXCompiler.cmake)
   # CMake keeps the compiler that it found first, also after a newer one has been installed.
-  if [[ -e ${recorded[0]} ]] && ! grep -qF "CMAKE_CXX_COMPILER_VERSION \"$("${CXX:-g++}" -dumpfullversion)\"" "${recorded[@]}"; then
+  if [[ -e ${recorded[0]} ]] && version=$("${CXX:-g++}" -dumpfullversion 2>/dev/null) &&
+    ! grep -qF "CMAKE_CXX_COMPILER_VERSION \"$version\"" "${recorded[@]}"; then
     rm -rf "build/$2"
   fi
   # On a full disk, the log lacks the error.

@@ -20,6 +20,6 @@ for given in "${directories[@]}"; do
   setting+=${setting:+;}${directory%/} program=o2lab_unit
 done
 
-grep -qxF "O2LAB_UNIT_DIRS:STRING=$setting" build/runner/CMakeCache.txt || configure_cmake runner runner "-DO2LAB_UNIT_DIRS=$setting"
+grep -qxF "O2LAB_UNIT_DIRS:STRING=$setting" build/runner/CMakeCache.txt || cmake build/runner "-DO2LAB_UNIT_DIRS=$setting" >/dev/null
 run_step 'compiling the tests' idle:1800 TERM lab/make/compile.sh build/runner "$program"
 exec_step 'unit tests' 900 ABRT "build/runner/$program" --gtest_brief=1 "$@"
