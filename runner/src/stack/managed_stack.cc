@@ -16,9 +16,6 @@ class ManagedStack : public ClusterStack {
   void wait_may_boot(const Node& dead) override {
     // Cases on Pacemaker restart a node at moments of their own choice.
     if (parts_.cluster.topology().stack != "watch") return;
-    const std::string is_linked = fmt::format(
-        "for l in /sys/kernel/config/cluster/*/heartbeat/*/{}; do [ ! -L $l ] || exit 0; done; exit 1",
-        dead.name());
     parts_.hub.wait(
         fmt::format("the others to fence {} before it boots", dead.name()),
         Deadline::in(bounds().dead_latest + 60s),
@@ -27,7 +24,7 @@ class ManagedStack : public ClusterStack {
           if (parts_.cluster.size() > 2 && 2 * std::ssize(running) <= parts_.cluster.size())
             return PredicateResult{true, ""};
           for (Node* node : running)
-            if (node != &dead && !node->suspended() && node->run(is_linked).ok())
+            if (node != &dead && !node->suspended() && has_membership_link(*node, dead))
               return PredicateResult{false, node->name() + " still has its link"};
           return PredicateResult{true, ""};
         },
@@ -55,6 +52,12 @@ class ManagedStack : public ClusterStack {
 };
 
 }  // namespace
+
+bool has_membership_link(Node& viewer, const Node& member) {
+  constexpr const char* kScript =
+      "for l in /sys/kernel/config/cluster/*/heartbeat/*/{}; do [ ! -L $l ] || exit 0; done; exit 1";
+  return viewer.run(fmt::format(kScript, member.name())).ok();
+}
 
 std::unique_ptr<ClusterStack> make_managed_stack(const StackParts& parts, Duration fencing) {
   return std::make_unique<ManagedStack>(parts, fencing);

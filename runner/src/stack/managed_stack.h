@@ -10,6 +10,9 @@ inline bool has_membership_agent(const std::string& stack) {
   return stack == "watch" || stack == "pacemaker";
 }
 
+/// Returns whether a heartbeat region of `viewer` links `member`.
+bool has_membership_link(Node& viewer, const Node& member);
+
 /// `fencing` is the longest time from corosync's loss of a node to the removal of its links.
 std::unique_ptr<ClusterStack> make_managed_stack(const StackParts& parts, Duration fencing);
 

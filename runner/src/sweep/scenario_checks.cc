@@ -13,6 +13,8 @@ namespace o2lab {
 void ScenarioCluster::check_survivors() {
   const bool changes_members = has_unmounted_;
   wait_for_recovery();
+  // A later mount would clear the failures that Pacemaker has recorded for its node.
+  check_manager();
   check_lock_state();
   check_exclusion();
   check_log();

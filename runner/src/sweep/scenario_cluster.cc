@@ -8,6 +8,7 @@
 #include "caseapi/recovery_master.h"
 #include "caseapi/trigger_engine.h"
 #include "judge/audits/rejoin_audit.h"
+#include "stack/managed_stack.h"
 
 namespace o2lab {
 
@@ -46,10 +47,8 @@ void ScenarioCluster::run(Lab& lab, const Steps& scenario) {
     ScenarioCluster cluster(lab);
     scenario(cluster);
     cluster.check_survivors();
-    // Pacemaker must not react when the lab unmounts the volume for its audits.
-    if (has_pacemaker(lab.spec().ready))
-      cluster.on({lab.survivors().front()->number()}, "leave the volume to the lab",
-                 "crm_attribute --name maintenance-mode --update true");
+    cluster.check_manager();
+    cluster.leave_volume_to_lab();
   } catch (const ScenarioEnded&) {
     return;
   }
@@ -147,8 +146,10 @@ until sleep 0.2; read p </run/waiter && read _ name state _ </proc/$p/stat && [ 
 }
 
 std::string ScenarioCluster::mount_command() {
-  // A mount may fail while a member is stalled or cut off, or is dead but not yet recovered.
-  const bool may_fail = rivals_ || lab_.survivors().size() < lab_.nodes().size();
+  // A mount may fail while a member is stalled or cut off, or is dead but not yet recovered. Outside the
+  // section, check_manager() has waited for the removal of every dead member.
+  const bool may_fail = rivals_ || (lab_.survivors().size() < lab_.nodes().size() &&
+                                    !has_membership_agent(lab_.topology().stack));
   if (!may_fail) return lab_.stack().mount_script(0);
   return fmt::format("{0} 2>/dev/null || {{ sleep {1}; {0}; }}", lab_.stack().mount_script(0),
                      undisturbed_step_limit_ / 3s);

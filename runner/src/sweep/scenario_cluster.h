@@ -70,6 +70,12 @@ class ScenarioCluster {
   void check_lock_state();
   void check_exclusion();
   void check_log();
+  /// Under o2member, waits until the cluster manager has dealt with the deaths, and requires that it has done
+  /// so without a failure on a survivor.
+  void check_manager();
+  void check_dead_nodes_are_unlinked();
+  void check_pacemaker_is_idle();
+  void leave_volume_to_lab();
   [[noreturn]] void end_with_hang(const std::string& detail);
   [[noreturn]] void end_with(const std::string& cause, const std::string& detail);
 
