@@ -25,20 +25,35 @@ recover_from_node1() { # NUMBER_OF_THE_RECOVERY
   done
 }
 
+boot_and_mount() {
+  node1 "ln -s $cluster/node/node3 $region"
+  fault power-on node3
+  node3 "mkdir -p $region /mnt; for n in 1 2 3; do [ -L $region/node\$n ] || ln -s $cluster/node/node\$n $region; done"
+  node3 'mount /dev/shared0 /mnt'
+}
+
+# o2dlm admits only the nodes of its live map.
+expect_node2_to_refuse_joins() { node2 'grep -x "Live Map: 1 2 " /sys/kernel/debug/o2dlm/*/dlm_state'; }
+
 node3 'umount /mnt'
 die_while_joining
 relink_on_node2
 recover_from_node1 1
-node1 "ln -s $cluster/node/node3 $region"
-fault power-on node3
-node3 "mkdir -p $region /mnt; for n in 1 2 3; do [ -L $region/node\$n ] || ln -s $cluster/node/node\$n $region; done"
-node3 'mount /dev/shared0 /mnt && echo joined >/mnt/file'
+boot_and_mount
+node3 'echo joined >/mnt/file'
 expect joined node2 'cat /mnt/file'
 
-# A link from before the death must not count. o2dlm admits only the nodes of its live map.
+# A link from before the death must not count, whether the node was a member or only joining.
+node3 sync
+fault kill node3
+recover_from_node1 2
+expect_node2_to_refuse_joins
+relink_on_node2
+boot_and_mount
+
 node3 'umount /mnt'
 relink_on_node2
 die_while_joining
-recover_from_node1 2
-node2 'grep -x "Live Map: 1 2 " /sys/kernel/debug/o2dlm/*/dlm_state'
+recover_from_node1 3
+expect_node2_to_refuse_joins
 node2 "rm $region/node3"
