@@ -126,6 +126,15 @@ print_test_results() {
   done
 }
 
+# A regression is reported in a mail of its own, which the kernel's regression tracker follows.
+copy_regression_report() {
+  local key report
+  for key in "${own[@]}"; do
+    report=${here%/*}/cases/bugs/${FixOptions[$key.bug]:-}/regression-report.txt
+    if [[ -f $report ]]; then cp "$report" "$dir/"; fi
+  done
+}
+
 print_index_entry() {
   local key remark
   printf '\n%s: %s\n' "${dir##*/}" "$subject"
@@ -170,6 +179,7 @@ write_posting() { # NUMBER
   : >"$work/missing-runs"
   print_test_results >"$dir/evidence.txt"
   write_mails
+  copy_regression_report
   for key in "${prerequisites[@]}"; do echo "${mail_of[$key]}"; done >"$dir/prerequisites.txt"
   local mails=("$dir"/*.patch)
   mails=("${mails[@]: -${#own[@]}}")

@@ -34,6 +34,8 @@ check_real_postings() { # VERSION
 expect_order_of_sending() {
   out=$(<"$repo/posting/index.txt")
   expect_same 'the first posting' "$(sed -n '/^[0-9]*-merged-/d; s/^[0-9]*-\([^:]*\):.*/\1/p' <<<"$out" | sed -n 1p)" recovery-regression
+  expect_same 'its regression report' "$(cat "$repo"/posting/*-recovery-regression/regression-report.txt)" \
+    "$(<"$here/../cases/bugs/umount-before-replay/regression-report.txt")"
   expect_same 'the postings that wait for a fix on hold' "$(grep -l '^[0-9]*-hold-' "$repo"/posting/*/prerequisites.txt | grep -v '/[0-9]*-hold-' || true)" ''
   expect_same 'changes of the wire format for stable' "$(cat "$repo"/posting/*-dlm-sudden-death/*.patch | grep -c '^Cc: .*stable')" 0
 }
