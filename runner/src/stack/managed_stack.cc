@@ -20,13 +20,11 @@ class ManagedStack : public ClusterStack {
         fmt::format("the others to fence {} before it boots", dead.name()),
         Deadline::in(bounds().dead_latest + 60s),
         [&] {
-          const std::vector<Node*> running = parts_.cluster.running_nodes();
+          std::vector<Node*> running = parts_.cluster.running_nodes();
           if (parts_.cluster.size() > 2 && 2 * std::ssize(running) <= parts_.cluster.size())
             return PredicateResult{true, ""};
-          for (Node* node : running)
-            if (node != &dead && !node->suspended() && has_membership_link(*node, dead))
-              return PredicateResult{false, node->name() + " still has its link"};
-          return PredicateResult{true, ""};
+          std::erase_if(running, [&](const Node* node) { return node == &dead || node->suspended(); });
+          return is_unlinked(dead, running);
         },
         2s, WaitHub::Ask::polled);
   }
@@ -53,10 +51,13 @@ class ManagedStack : public ClusterStack {
 
 }  // namespace
 
-bool has_membership_link(Node& viewer, const Node& member) {
-  constexpr const char* kScript =
-      "for l in /sys/kernel/config/cluster/*/heartbeat/*/{}; do [ ! -L $l ] || exit 0; done; exit 1";
-  return viewer.run(fmt::format(kScript, member.name())).ok();
+PredicateResult is_unlinked(const Node& member, const std::vector<Node*>& viewers) {
+  constexpr const char* kListLinks =
+      "for l in /sys/kernel/config/cluster/*/heartbeat/*/{}; do [ ! -L $l ] || echo $l; done";
+  for (Node* viewer : viewers)
+    if (!viewer->run(fmt::format(kListLinks, member.name())).check().out.empty())
+      return {false, fmt::format("{} has the link of {}", viewer->name(), member.name())};
+  return {true, ""};
 }
 
 std::unique_ptr<ClusterStack> make_managed_stack(const StackParts& parts, Duration fencing) {

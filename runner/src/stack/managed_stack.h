@@ -10,8 +10,8 @@ inline bool has_membership_agent(const std::string& stack) {
   return stack == "watch" || stack == "pacemaker";
 }
 
-/// Returns whether a heartbeat region of `viewer` links `member`.
-bool has_membership_link(Node& viewer, const Node& member);
+/// Is done if no heartbeat region of the `viewers` links `member`. Throws if a viewer cannot be queried.
+PredicateResult is_unlinked(const Node& member, const std::vector<Node*>& viewers);
 
 /// `fencing` is the longest time from corosync's loss of a node to the removal of its links.
 std::unique_ptr<ClusterStack> make_managed_stack(const StackParts& parts, Duration fencing);

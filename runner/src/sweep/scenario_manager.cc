@@ -2,7 +2,6 @@
 // The checks of ScenarioCluster for the stacks on which o2member sets the membership links.
 #include <fmt/ranges.h>
 
-#include "base/time/pass_time.h"
 #include "stack/managed_stack.h"
 #include "stack/pacemaker.h"
 #include "sweep/scenario_cluster.h"
@@ -22,14 +21,17 @@ void ScenarioCluster::check_dead_nodes_are_unlinked() {
   const Deadline end = Deadline::in(step_limit());
   for (Node* dead : lab_.nodes()) {
     if (dead->running()) continue;
-    for (Node* survivor : lab_.survivors())
-      while (has_membership_link(*survivor, *dead)) {
-        if (end.passed())
-          end_with("a dead node is still a member",
-                   fmt::format("{} has the link of {} after {}", survivor->name(), dead->name(),
-                               human(step_limit())));
-        sleep_interruptibly_until(lab_.hub(), "the removal of the links", Clock::now() + 3s);
-      }
+    std::optional<PredicateResult> links;  // empty during a query, which has a timeout of its own
+    const auto query = [&] {
+      links.reset();
+      return links.emplace(is_unlinked(*dead, lab_.survivors()));
+    };
+    try {
+      lab_.hub().wait("the removal of the links", end, query, 3s, WaitHub::Ask::polled);
+    } catch (const Error& error) {
+      if (error.kind() != ErrorKind::timeout || !links) throw;
+      end_with("a dead node is still a member", fmt::format("{} after {}", links->last, human(step_limit())));
+    }
   }
 }
 
