@@ -15,6 +15,7 @@ fault hold --before CANCEL --from node2 --for 15s
 node2 '(exec 9</mnt/lock; flock -w 3 9 && flock -u 9 && start=$(date +%s) && flock -w 3 9 &&
   echo $(($(date +%s) - start)) >/run/waited) >/dev/null 2>&1 </dev/null &'
 if ! node2 'timeout 40 sh -c "until [ -s /run/waited ]; do sleep 1; done"'; then
+  expect 'wait_type 2 overlap' node2 dmesg
   # The blocked task would also fail the teardown.
   fault kill node2
   echo 'an interrupted flock does not end' >&2
