@@ -14,7 +14,7 @@ wait_fault 30
 node1 'kill $(cat /run/holder)'
 wait_until 30 node2 test -e /run/granted
 fault kill node1
-# The flock() returns only after the recovery.
+# This flock returns only after the recovery. It exits with 75 if node 2 still has the lock.
 expect 75 node3 'flock -n -E 75 /mnt/lock true || echo $?'
 node2 'kill $(cat /run/holder)'
 node3 'flock /mnt/lock true'

@@ -14,13 +14,13 @@ fault hold --before CANCEL --from node2 --for 15s
 # The timeouts interrupt both flock() calls with a signal. The second call and its cancellation wait behind the first cancellation.
 node2 '(exec 9</mnt/lock; flock -w 3 9 && flock -u 9 && start=$(date +%s) && flock -w 3 9 &&
   echo $(($(date +%s) - start)) >/run/waited) >/dev/null 2>&1 </dev/null &'
-if ! node2 'timeout 40 sh -c "until [ -s /run/waited ]; do sleep 1; done"'; then
+if ! wait_until 40 node2 test -s /run/waited; then
   expect 'wait_type 2 overlap' node2 dmesg
   # The blocked task would also fail the teardown.
   fault kill node2
   echo 'an interrupted flock does not end' >&2
   exit 1
 fi
-# A shorter wait was not interrupted.
+# The second flock must have outlasted its timeout, or no second cancellation was sent.
 node2 'test $(cat /run/waited) -ge 5'
 node1 'kill $(cat /run/holder); flock /mnt/lock true'
