@@ -48,6 +48,20 @@ merge_package() { # PACKAGE WHAT
   cp -rl "$repo/git/fs" "$repo/server/"
   out=$("$here/dkms/server/apply-patches" "$package" "$repo/server" "$repo/history-$1" 2>&1) || code=$?
   expect_same "$1 after $2: the exit code and the number of omitted fixes" "$code $(count_of '^omitted')" '0 0'
+  revert_unpackaged_fixes "$1 after $2"
+}
+
+# The merge must keep the fixes of the set lab that the source has taken. The rest can then be compared with the package.
+revert_unpackaged_fixes() { # WHAT
+  local fix
+  while read -r fix _; do
+    if ! grep -qs '^--- a/fs/ocfs2/' "$here/fixes/$fix" || ! git_here apply -R --check "$here/fixes/$fix" 2>/dev/null; then continue; fi
+    if patch -R -p1 -F0 -f -s --no-backup-if-mismatch -d "$repo/server" -i "$here/fixes/$fix"; then
+      pass_check
+    else
+      fail_check "$1 has lost $fix"
+    fi
+  done < <(grep '^[0-9].* set=lab ' "$here/fixes/series")
 }
 
 diff_from_package() { diff -ru "$package/packaged/fs/ocfs2" "$repo/server/fs/ocfs2" || true; }
