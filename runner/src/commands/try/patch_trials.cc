@@ -91,6 +91,13 @@ unsigned PatchTrialScheduler::max_run_pairs_for(const PatchDifference& differenc
   return difference.recurred ? options_.max_pairs : (options_.max_pairs + 3) / 4;
 }
 
+bool PatchTrialScheduler::is_postponed(const PatchDifference& difference) const {
+  const bool is_promising = difference.is_regression &&
+                            difference.finding_counts.occurred_only_on(kWithPatch) &&
+                            (difference.recurred || difference.run_pairs_done() == 0);
+  return !is_promising && std::ranges::any_of(cases_, &Case::is_held);
+}
+
 const PatchDifference* PatchTrialScheduler::same_difference_in_repeated_case(
     const PatchDifference& difference) const {
   if (difference.state != PatchDifference::State::unrepeated || difference.findings_on_one_kernel.empty())
@@ -103,6 +110,7 @@ const PatchDifference* PatchTrialScheduler::same_difference_in_repeated_case(
           (other.finding_counts.id && !difference.findings_on_one_kernel.contains(*other.finding_counts.id)))
         continue;
       const bool is_being_repeated = other.is_undecided() && !other.repetitions_abandoned &&
+                                     !is_postponed(other) &&
                                      other.run_pairs_done() < max_run_pairs_for(other) &&
                                      (running_trial_count_ > 0 || one.repeats < 2 * max_run_pairs_for(other));
       if (other.state == PatchDifference::State::confirmed || is_being_repeated) return &other;
@@ -119,7 +127,8 @@ bool PatchTrialScheduler::needs_more_repetitions(const PatchDifference& differen
 std::optional<PatchTrial> PatchTrialScheduler::choose_repetition_trial(bool worse) const {
   for (const Case& one : cases_) {
     const bool needed = std::ranges::any_of(one.found.differences, [&](const PatchDifference& difference) {
-      return difference.is_regression == worse && needs_more_repetitions(difference);
+      return difference.is_regression == worse && !is_postponed(difference) &&
+             needs_more_repetitions(difference);
     });
     if (!needed && one.repeats % 2 == 0) continue;
     const unsigned pair = one.repeats / 2;

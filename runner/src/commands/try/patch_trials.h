@@ -65,7 +65,9 @@ class PatchTrialScheduler {
   void add_case(const std::string& test) { cases_.push_back({.name = test}); }
   /// Adds a case whose first run with the patches has ended elsewhere.
   void add_case_after_first_run(const std::string& test, const TrialResults& results);
-  /// Keeps a case from starting until release_held_cases().
+  /// Keeps a case from starting until release_held_cases(). Until then, another case is repeated only for a
+  /// finding that the base has not had, and only once unless that finding recurs. An old race would otherwise
+  /// use up the time of the sweep.
   void hold_case(const std::string& test) { case_named(test).is_held = true; }
   void release_held_cases();
   /// Returns true if a confirmed regression ends the run.
@@ -108,6 +110,7 @@ class PatchTrialScheduler {
   Case& case_named(const std::string& test);
   const Case& case_named(const std::string& test) const;
   unsigned max_run_pairs_for(const PatchDifference& difference) const;
+  bool is_postponed(const PatchDifference& difference) const;
   /// If several cases show the same findings, only one of them is repeated. Returns that case's difference if
   /// it is confirmed or still being repeated. Returns null if `difference` needs its own repetitions.
   const PatchDifference* same_difference_in_repeated_case(const PatchDifference& difference) const;

@@ -38,6 +38,41 @@ TEST(PatchTrialScheduler, RunsPassesOnceFailuresFourTimesAndSkipsCachedRuns) {
   EXPECT_EQ(simulation.verdict(), PatchVerdict::no_difference);
 }
 
+/// Runs all trials that can start, and returns their number for each case.
+std::map<std::string, int> run_ready_trials(PatchTrialScheduler& plan,
+                                            const SimulatedTry::OutcomeFunction& outcome_of) {
+  std::map<std::string, int> runs;
+  while (const std::optional<PatchTrial> trial = plan.start_next_trial()) {
+    ++runs[trial->case_name];
+    plan.add_result(*trial, outcome_of(*trial));
+  }
+  return runs;
+}
+
+TEST(PatchTrialScheduler, OldAndRareFailuresAreRepeatedAfterTheHeldCasesAreReleased) {
+  const auto outcomes = failing([](const PatchTrial& trial) {
+    if (trial.case_name == "A.a") return "old";
+    return trial.case_name == "B.b" && trial.applied_patch_count > 0 && trial.repetition == 0 ? "rare" : "";
+  });
+  PatchTrialScheduler plan({}, kCases);
+  plan.hold_case("C.c");
+  EXPECT_EQ(run_ready_trials(plan, outcomes), (std::map<std::string, int>{{"A.a", 2}, {"B.b", 4}}));
+  plan.release_held_cases();
+  EXPECT_EQ(run_ready_trials(plan, outcomes),
+            (std::map<std::string, int>{{"A.a", 6}, {"B.b", 8}, {"C.c", 2}}));
+}
+
+TEST(PatchTrialScheduler, PostponedFailureDoesNotDelayTheSameFailureOfAnotherCase) {
+  PatchTrialScheduler plan({}, kCases);
+  plan.hold_case("C.c");
+  run_ready_trials(
+      plan, failing([](const PatchTrial& trial) {
+        return trial.applied_patch_count > 0 && (trial.case_name == "B.b" || trial.repetition == 0) ? "new"
+                                                                                                    : "";
+      }));
+  EXPECT_TRUE(plan.has_final_regression());
+}
+
 TEST(PatchTrialScheduler, GrownCostLeadsTheAnswerAndKeepsTheExitCode) {
   const SimulatedTry simulation(PatchTrialScheduler({}, kCases), [](const PatchTrial& trial) {
     CaseResult result = make_result(trial.case_name, "");

@@ -5,6 +5,7 @@
 
 #include "base/files/installed.h"
 #include "base/text/strings.h"
+#include "bugs/kernel_bugs.h"
 #include "campaign/fuzz_trials.h"
 #include "cli/cases/cases_for_changes.h"
 #include "cli/cases/file_cases.h"
@@ -121,12 +122,21 @@ std::vector<CaseSpec> register_scenarios_with_parks(const RunOptions& run,
 
 }  // namespace
 
+std::vector<std::string> reproducers_among(std::vector<std::string> cases, const std::vector<Bug>& bugs) {
+  std::erase_if(cases, [&](const std::string& name) {
+    return !name.starts_with(std::string(kBugSuite) + ".") ||
+           !std::ranges::contains(bugs, name, &Bug::case_name);
+  });
+  return cases;
+}
+
 CasesToTry cases_to_try(const TryCaseRequest& request, const RunOptions& run,
                         const std::vector<std::string>& paths, const StopFd& stop) {
   const CaseChoice& choice = request.choice;
   const bool by_paths = choice.patterns.empty();
   const StackChoice stack =
       by_paths ? cluster_stack_for_changed_files(paths) : StackChoice{choice.stacks, choice.file_systems};
+  const KernelBuild base = load_kernel(run.repository, run.flavour);
   CasesToTry out;
   std::vector<std::string> names =
       by_paths ? general_cases_for_paths(request, stack, paths) : request.default_cases;
@@ -137,19 +147,28 @@ CasesToTry cases_to_try(const TryCaseRequest& request, const RunOptions& run,
     for (const std::string& name : names)
       if (is_smoke_case(name)) out.first_cases.insert(name);
   }
+  // These fail on both kernels, which takes minutes to confirm and shows no regression.
+  const std::vector<std::string> failing_reproducers =
+      reproducers_among(names, bugs_of_kernel(base, run.repository, run.known_bugs).possible);
+  for (const std::string& name : failing_reproducers) out.first_cases.erase(name);
+  std::vector<std::string> with_fixes;
+  if (request.wants_fixes && !has_patches(base)) {
+    std::ranges::copy_if(names, std::back_inserter(with_fixes), [&](const std::string& name) {
+      return request.has_named_cases || is_file_case(*find_case(name));
+    });
+    if (choice.selection != "all") {  // --cases implies "all"
+      add_missing_names(with_fixes, failing_reproducers);
+      for (const std::string& name : failing_reproducers) std::erase(names, name);
+    }
+  }
   std::vector<std::string> lockdep;
   if (request.wants_lockdep && !abilities_of(run.repository, run.flavour).has_lockdep)
     std::ranges::copy_if(names, std::back_inserter(lockdep), [&](const std::string& name) {
       return request.has_named_cases || (is_smoke_case(name) && std::ranges::any_of(paths, is_cluster_code));
     });
-  std::vector<std::string> with_fixes;
-  if (request.wants_fixes && !has_patches(load_kernel(run.repository, run.flavour)))
-    std::ranges::copy_if(names, std::back_inserter(with_fixes), [&](const std::string& name) {
-      return request.has_named_cases || is_file_case(*find_case(name));
-    });
   if (choice.excludes_nightly_cases())
     for (const std::string& name : cases_on_stack({{}, "all", {}, {}}, stack))
-      if (std::ranges::count(names, name) == 0 &&
+      if (!std::ranges::contains(names, name) && !std::ranges::contains(with_fixes, name) &&
           skip_reason_on_base_kernel(run, find_case(name)->spec).empty())
         ++out.further;
   if (request.wants_sweep) {
@@ -162,8 +181,9 @@ CasesToTry cases_to_try(const TryCaseRequest& request, const RunOptions& run,
     out.cases.push_back(find_case(name));
   for (const std::string& name : prepare_runnable_cases(lockdep, run, out.left_out, stop))
     out.lockdep_cases.push_back(find_case(name));
-  for (const RegisteredCase* one : out.cases)
-    if (std::ranges::count(with_fixes, one->full_name()) > 0) out.cases_with_fixes.push_back(one);
+  std::map<std::string, size_t> counted_above;
+  for (const std::string& name : prepare_runnable_cases(with_fixes, run, counted_above, stop))
+    out.cases_with_fixes.push_back(find_case(name));
   return out;
 }
 

@@ -2,6 +2,7 @@
 // Chooses the cases and scenarios with which `o2lab try` tests a patch, and builds their images.
 #pragma once
 
+#include "bugs/bug.h"
 #include "cli/cases/selection.h"
 #include "commands/try/try_patch.h"
 
@@ -13,6 +14,9 @@ struct TryCaseRequest {
   bool has_named_cases = false;            ///< by --cases or an external suite, and not only by a stack
   bool wants_lockdep = false, wants_fixes = false, wants_sweep = false;
 };
+
+/// Returns those of `cases` that exist only to reproduce one of `bugs`.
+std::vector<std::string> reproducers_among(std::vector<std::string> cases, const std::vector<Bug>& bugs);
 
 /// `run.flavour` is the base, and `paths` are the changed files.
 CasesToTry cases_to_try(const TryCaseRequest& request, const RunOptions& run,

@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "commands/try/try_cases.h"
+
+#include <gmock/gmock.h>
+
+namespace o2lab::try_cases_test {
+
+TEST(TryCases, OrdinaryCaseThatABugNamesIsNoReproducer) {
+  std::vector<Bug> bugs(2);
+  bugs[0].case_name = "Bug.InBase";
+  bugs[1].case_name = "Races.Contenders";
+  EXPECT_THAT(reproducers_among({"Bug.Fixed", "Bug.InBase", "Races.Contenders"}, bugs),
+              testing::ElementsAre("Bug.InBase"));
+}
+
+}  // namespace o2lab::try_cases_test
