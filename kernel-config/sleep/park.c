@@ -9,14 +9,16 @@
  *   park PLACE NTH TASK VIA	park the NTH matching task; "*" matches any
  *   release			end the park or the recording
  *
- * Reading the file gives a line "PLACE TASK VIA COUNT" for each recorded place.
+ * Reading the file gives a line "PLACE TASK VIA COUNT FIRST" for each place.
  * TASK is the name of the task without its suffix. VIA is the nearest caller in
  * another cluster module, or "-". It separates the many uses of the code that
- * sends a message.
+ * sends a message. FIRST is the time of the first visit, in milliseconds since
+ * the start of the recording.
  */
 #define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
 
 #include <linux/hash.h>
+#include <linux/jiffies.h>
 #include <linux/kallsyms.h>
 #include <linux/proc_fs.h>
 #include <linux/seq_file.h>
@@ -44,12 +46,13 @@ struct visit {
 	void *call, *via;
 	char task[TASK_COMM_LEN];
 	enum moment moment;
-	unsigned int count;
+	unsigned int count, first_ms;
 };
 
 /* Protects the recording and the park. Only the visits that these concern take it. */
 static DEFINE_SPINLOCK(lock);
 static bool is_recording;
+static unsigned long recording_start;
 static struct visit visits[1 << VISIT_BITS];
 static unsigned int visit_count;
 
@@ -100,6 +103,7 @@ static void record_visit(const struct visit *visit)
 			return;
 		visit_count++;
 		visits[at] = *visit;
+		visits[at].first_ms = jiffies_to_msecs(jiffies - recording_start);
 	}
 	visits[at].count++;
 }
@@ -197,6 +201,7 @@ static int start_recording(void)
 	spin_lock(&lock);
 	memset(visits, 0, sizeof(visits));
 	visit_count = 0;
+	recording_start = jiffies;
 	is_recording = true;
 	spin_unlock(&lock);
 	return 0;
@@ -274,7 +279,7 @@ static int control_show(struct seq_file *file, void *unused)
 		seq_printf(file, "%s:%s:%s:%u %s ", function, moment_names[visit->moment], callee, ordinal, visit->task);
 		if (visit->via)
 			o2sleep_name_address(visit->via, function);
-		seq_printf(file, "%s %u\n", visit->via ? function : "-", visit->count);
+		seq_printf(file, "%s %u %u\n", visit->via ? function : "-", visit->count, visit->first_ms);
 	}
 	mutex_unlock(&o2sleep_mutex);
 	return 0;

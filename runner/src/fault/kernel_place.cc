@@ -47,6 +47,7 @@ std::vector<PlaceVisits> parse_place_visits(const std::string& text, int node) {
     std::string place_text;
     PlaceVisits one{node};
     if (!(words >> place_text >> one.task >> one.via >> one.count)) continue;
+    words >> one.first_visit_ms;  // the module in a bundle of an earlier release omits it
     const std::optional<KernelPlace> place = KernelPlace::parse(place_text);
     if (!place || !is_kernel_name(one.task) || (one.via != "-" && !is_kernel_name(one.via))) continue;
     one.place = *place;
@@ -55,10 +56,12 @@ std::vector<PlaceVisits> parse_place_visits(const std::string& text, int node) {
       return other.via == one.via && other.task == one.task && other.place.function == place->function &&
              other.place.text() == place_text;
     });
-    if (same == out.end())
+    if (same == out.end()) {
       out.push_back(std::move(one));
-    else
+    } else {
       same->count += one.count;
+      same->first_visit_ms = std::min(same->first_visit_ms, one.first_visit_ms);
+    }
   }
   return out;
 }

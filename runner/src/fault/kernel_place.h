@@ -29,6 +29,7 @@ struct PlaceVisits {
   std::string task = {};
   std::string via = {};  ///< the nearest caller in another cluster module, or "-"
   int count = 0;
+  int first_visit_ms = 0;  ///< since the start of the recording
 };
 
 /// Parses /proc/o2park. Omits the tasks whose names a trigger cannot state.

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 
 #include "base/text/pattern.h"
 #include "sweep/sweep_points.h"
@@ -44,6 +45,19 @@ SweepPoint park_point(const PlaceVisits& visits, const KernelPlace& place, int o
           .visits = visits.count};
 }
 
+/// Ranks the points of each place by the time at which their task first came, because an early park meets all
+/// later events. The last visit of a task follows its first: that is usually the operation for which the task
+/// was started, whereas the others only look up its files.
+void rank_by_first_visit(std::vector<SweepPoint>& points, const std::vector<int>& first_visits_ms) {
+  std::multimap<std::pair<bool, int>, SweepPoint*> sorted;
+  for (auto&& [point, first_visit_ms] : std::views::zip(points, first_visits_ms)) {
+    const int occurrence = point.trigger.occurrence;
+    sorted.emplace(std::pair(occurrence != 1 && occurrence != point.visits, first_visit_ms), &point);
+  }
+  std::map<std::string, int> turns;
+  for (SweepPoint* point : sorted | std::views::values) point->rank = turns[point->trigger.kind]++;
+}
+
 }  // namespace
 
 std::vector<SweepPoint> derive_park_points(const std::vector<PlaceVisits>& places, const PointRules& rules) {
@@ -51,6 +65,7 @@ std::vector<SweepPoint> derive_park_points(const std::vector<PlaceVisits>& place
   constexpr int kMaxVisitsForLaterPoints = 8;
   const bool keeps_more = rules.is_exhaustive || !rules.functions.empty();
   std::vector<SweepPoint> out;
+  std::vector<int> first_visits_ms;  // of each point
   std::set<std::tuple<std::string, std::string, std::string, bool>> covered;
   for (const PlaceVisits& visits : places) {
     if (!is_in_functions(visits.place, rules.functions)) continue;
@@ -69,7 +84,9 @@ std::vector<SweepPoint> derive_park_points(const std::vector<PlaceVisits>& place
             (keeps_more || visits.count <= kMaxVisitsForLaterPoints))
           out.push_back(park_point(visits, place, occurrence, kLaterVisit, rules));
     }
+    first_visits_ms.resize(out.size(), visits.first_visit_ms);
   }
+  if (!rules.functions.empty()) rank_by_first_visit(out, first_visits_ms);
   return out;
 }
 

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "sweep/scenarios.h"
+
 namespace o2lab {
 
 namespace {
@@ -54,6 +56,33 @@ void sort_park_points(Points& points) {
   });
 }
 
+/// A scenario with a weight of N gets one park at a place for every N parks of the lightest. Most former
+/// races of mainline need a death, a teardown or a purge. The scenarios without work mostly repeat the busy
+/// ones.
+int weight_of_scenario(const std::string& name) {
+  if (name.starts_with("BusyDeath")) return 1;
+  if (name.starts_with("BusyRestart") || name.starts_with("BusyPurge")) return 2;
+  return name.starts_with(kBusyScenarioPrefix) ? 3 : 5;
+}
+
+/// A few functions have thousands of parks, so the time suffices only for the likeliest of each place. All
+/// places take the scenarios in the same order, which lets their points share batches.
+void sort_parks_by_likelihood(Points& points) {
+  const auto is_park = [](const SweepPoint& point) { return point.disturbance == Disturbance::park; };
+  std::map<std::string, int64_t> visits;
+  for (const SweepPoint& point : points)
+    if (is_park(point) && point.trigger.occurrence == 1) visits[point.trigger.kind] += point.visits;
+  sort_points_by(points, [&](const SweepPoint& point) {
+    if (!is_park(point)) return std::tuple(0, 0, std::string());
+    return std::tuple(weight_of_scenario(point.scenario) * (point.rank + 1), point.rank, point.scenario);
+  });
+  std::map<std::string, int> turns;
+  sort_points_by(points, [&](const SweepPoint& point) {
+    return is_park(point) ? std::pair(turns[point.trigger.kind]++, visits[point.trigger.kind])
+                          : std::pair(0, int64_t{0});
+  });
+}
+
 }  // namespace
 
 uint32_t stable_hash_of(const std::string& text) {
@@ -74,6 +103,7 @@ void limit_parks_per_place(Points& points) {
 }
 
 void prefer_parks_in(const std::vector<std::string>& functions, Points& points) {
+  sort_parks_by_likelihood(points);
   std::map<std::pair<Disturbance, bool>, int> turns;
   sort_points_by(points, [&](const SweepPoint& point) {
     const bool is_park = point.disturbance == Disturbance::park;

@@ -14,7 +14,8 @@ namespace o2lab {
 void sort_by_priority(std::vector<SweepPoint>& points);
 
 /// Reorders sorted points so that the parks in these functions get most of the time. The other parks and
-/// disturbances keep a part, because a function may have thousands of parks.
+/// disturbances keep a part, because a function may have thousands of parks. Each place meets a death first,
+/// and then the other events.
 void prefer_parks_in(const std::vector<std::string>& functions, std::vector<SweepPoint>& points);
 
 /// Drops the parks after the first dozen of each place that have not run, from points that are sorted.

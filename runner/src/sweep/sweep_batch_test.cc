@@ -82,6 +82,41 @@ TEST(PointOrder, PreferredFunctionsGetMostParksButNotAllPoints) {
   EXPECT_EQ(order, "PPPpPPPPpPPPPpPPPPrpP");
 }
 
+TEST(PointOrder, ChangedPlacesMeetADeathFirstWithTheEarliestTask) {
+  std::vector<PlaceVisits> places{visits("f:after:up_read:1", 4), visits("f:after:up_read:1", 4, 2)};
+  places[0].first_visit_ms = 900;
+  places[1].first_visit_ms = 100;
+  std::vector<SweepPoint> points;
+  for (const char* scenario : {"Lock", "BusyMount", "BusyPurge", "BusyDeath"})
+    for (SweepPoint point : derive_park_points(places, {.functions = {"f"}})) {
+      point.scenario = scenario;
+      points.push_back(point);
+    }
+  sort_by_priority(points);
+  prefer_parks_in({"f"}, points);
+  Names order;
+  for (const SweepPoint& point : std::span(points).first(8))
+    order.push_back(point.scenario + point.name.substr(point.name.find("-node")));
+  EXPECT_EQ(order, (Names{"BusyDeath-node2", "BusyPurge-node2", "BusyDeath-node2-nth4", "BusyMount-node2",
+                          "BusyDeath-node1", "BusyPurge-node2-nth4", "BusyDeath-node1-nth4", "Lock-node2"}));
+}
+
+TEST(PointQueue, BatchInChosenFunctionsTakesOnlyPointsThatAreAlmostDue) {
+  SweepState state{.repeatable_scenarios = {"Near", "Other"}};
+  for (size_t index = 0; index < 100; ++index)
+    state.points.push_back({.name = "point",
+                            .scenario = index == 0 || index == 5 || index == 99 ? "Near" : "Other",
+                            .disturbance = Disturbance::park});
+  const auto first_batch = [&] {
+    PointQueue queue(state);
+    for (size_t index = 0; index < state.points.size(); ++index) queue.push_back(index);
+    return queue.take_batch();
+  };
+  EXPECT_EQ(first_batch(), (std::vector<size_t>{0, 5, 99}));
+  state.settings.functions = {"f"};
+  EXPECT_EQ(first_batch(), (std::vector<size_t>{0, 5}));
+}
+
 TEST(PointOrder, ParksEachPlaceOnceBeforeAnyTwiceAndRareOnesFirst) {
   std::vector<SweepPoint> points;
   for (int scenario = 0; scenario < 20; ++scenario)
