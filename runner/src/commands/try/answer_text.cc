@@ -281,7 +281,7 @@ class PatchSummaryWriter {
   void write_further_steps() {
     std::string text = answer_.sweep ? answer_.sweep->text() : "";
     if (const std::ptrdiff_t compared = count_compared(answer_.cases_with_fixes); compared > 0)
-      text += fmt::format(" {} also ran with the lab's fixes{}.", format_count_with_noun(compared, "case"),
+      text += fmt::format(" {} ran with the lab's fixes{}.", format_count_with_noun(compared, "case"),
                           answer_.left_out_fixes.empty()
                               ? ""
                               : fmt::format(", except {} of them", answer_.left_out_fixes.size()));

@@ -75,6 +75,7 @@ PatchStrategy::PatchStrategy(const Options& options, const RunOptions& run, Kern
     if (!options_.first_cases.empty() && !options_.first_cases.contains(one->full_name()))
       trials_.hold_case(one->full_name());
   }
+  if (options_.sweeper != nullptr) trials_.postpone_doubtful_repetitions();
 }
 
 void PatchStrategy::on_start(WorkerPool& pool) {

@@ -133,8 +133,7 @@ TEST_F(PatchStrategyTest, FailureWithTheFixesCountsOnlyIfTheBaseWithTheFixesLack
                 1, [](const Trial& one) { return one.kernel.starts_with("fixes") ? timed_out() : passed(); }),
             0);
   EXPECT_EQ(try_patches(1, all_pass), 0);
-  EXPECT_THAT(format_patch_summary(answer_),
-              HasSubstr("1 case also ran with the lab's fixes, except 1 of them."));
+  EXPECT_THAT(format_patch_summary(answer_), HasSubstr("1 case ran with the lab's fixes, except 1 of them."));
 }
 
 TEST_F(PatchStrategyTest, FailedBuildWithTheFixesIsNotBlamedOnThePatch) {

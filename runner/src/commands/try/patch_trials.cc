@@ -62,13 +62,14 @@ PatchTrialScheduler::PatchTrialScheduler(const Options& options, const std::vect
 
 void PatchTrialScheduler::add_case_after_first_run(const std::string& test, const TrialResults& results) {
   add_case(test);
-  cases_.back().started[kWithPatch] = true;
+  cases_.back().started[kWithPatch] = cases_.back().has_failed_twice = true;
   ++running_trial_count_;
   add_result({test, PatchTrial::Step::first_run, options_.patches, 0}, results);
 }
 
 void PatchTrialScheduler::release_held_cases() {
   for (Case& one : cases_) one.is_held = false;
+  is_postponing_ = false;
 }
 
 PatchTrialScheduler::Case& PatchTrialScheduler::case_named(const std::string& test) {
@@ -92,10 +93,10 @@ unsigned PatchTrialScheduler::max_run_pairs_for(const PatchDifference& differenc
 }
 
 bool PatchTrialScheduler::is_postponed(const PatchDifference& difference) const {
-  const bool is_promising = difference.is_regression &&
-                            difference.finding_counts.occurred_only_on(kWithPatch) &&
-                            (difference.recurred || difference.run_pairs_done() == 0);
-  return !is_promising && std::ranges::any_of(cases_, &Case::is_held);
+  if (!is_postponing_) return false;
+  if (!difference.is_regression || !difference.finding_counts.occurred_only_on(kWithPatch)) return true;
+  const Case& one = case_named(difference.case_name);
+  return one.repeats >= 2 && !difference.recurred && !one.has_failed_twice;
 }
 
 const PatchDifference* PatchTrialScheduler::same_difference_in_repeated_case(

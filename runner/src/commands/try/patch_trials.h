@@ -63,12 +63,13 @@ class PatchTrialScheduler {
   PatchTrialScheduler(const Options& options, const std::vector<std::string>& cases);
 
   void add_case(const std::string& test) { cases_.push_back({.name = test}); }
-  /// Adds a case whose first run with the patches has ended elsewhere.
+  /// Adds a case that has failed elsewhere with the patches, and then again with these results.
   void add_case_after_first_run(const std::string& test, const TrialResults& results);
-  /// Keeps a case from starting until release_held_cases(). Until then, another case is repeated only for a
-  /// finding that the base has not had, and only once unless that finding recurs. An old race would otherwise
-  /// use up the time of the sweep.
+  /// Keeps a case from starting until release_held_cases().
   void hold_case(const std::string& test) { case_named(test).is_held = true; }
+  /// Until release_held_cases(), a case is repeated only for a finding that the base has not had, and only
+  /// once unless that finding recurs. An old race would otherwise use up the time of the sweep.
+  void postpone_doubtful_repetitions() { is_postponing_ = true; }
   void release_held_cases();
   /// Returns true if a confirmed regression ends the run.
   bool has_final_regression() const { return regression_ && !options_.keep_going; }
@@ -99,6 +100,7 @@ class PatchTrialScheduler {
     std::array<bool, 2> started{};  ///< whether the first run has started: without, with the patches
     bool cached = false;            ///< the first result without the patches came from the cache
     bool is_held = false;
+    bool has_failed_twice = false;  ///< before it was added
     std::vector<PatchRun> runs = {};
     unsigned repeats = 0;  ///< number of repeated runs started, on both kernels together
     CaseDifferences found = {};
@@ -127,6 +129,7 @@ class PatchTrialScheduler {
 
   const Options options_;
   std::vector<Case> cases_;
+  bool is_postponing_ = false;
   std::optional<PatchDifference> regression_;  ///< the first confirmed regression
   std::optional<NoisyBisect> bisection_;
   std::vector<PatchRun> bisection_runs_;

@@ -56,6 +56,7 @@ TEST(PatchTrialScheduler, OldAndRareFailuresAreRepeatedAfterTheHeldCasesAreRelea
   });
   PatchTrialScheduler plan({}, kCases);
   plan.hold_case("C.c");
+  plan.postpone_doubtful_repetitions();
   EXPECT_EQ(run_ready_trials(plan, outcomes), (std::map<std::string, int>{{"A.a", 2}, {"B.b", 4}}));
   plan.release_held_cases();
   EXPECT_EQ(run_ready_trials(plan, outcomes),
@@ -64,12 +65,22 @@ TEST(PatchTrialScheduler, OldAndRareFailuresAreRepeatedAfterTheHeldCasesAreRelea
 
 TEST(PatchTrialScheduler, PostponedFailureDoesNotDelayTheSameFailureOfAnotherCase) {
   PatchTrialScheduler plan({}, kCases);
-  plan.hold_case("C.c");
+  plan.postpone_doubtful_repetitions();
   run_ready_trials(
       plan, failing([](const PatchTrial& trial) {
         return trial.applied_patch_count > 0 && (trial.case_name == "B.b" || trial.repetition == 0) ? "new"
                                                                                                     : "";
       }));
+  EXPECT_TRUE(plan.has_final_regression());
+}
+
+TEST(PatchTrialScheduler, FindingOfTheSweepIsNotPostponedAfterOnePass) {
+  PatchTrialScheduler plan({}, {});
+  plan.postpone_doubtful_repetitions();
+  plan.add_case_after_first_run("A.a", {make_result("A.a", "new")});
+  run_ready_trials(plan, failing([](const PatchTrial& trial) {
+                     return trial.applied_patch_count > 0 && trial.repetition > 1 ? "new" : "";
+                   }));
   EXPECT_TRUE(plan.has_final_regression());
 }
 

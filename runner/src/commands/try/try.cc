@@ -231,7 +231,7 @@ int try_command(Args& args) {
       .excludes(lockdep);
   const Args::Option fixes =
       args.add_flag("--fixes", options.fixes, "Run the cases of --cases with the lab's fixes too");
-  args.add_flag("--no-fixes", options.no_fixes, "Do not repeat the file cases with the lab's fixes")
+  args.add_flag("--no-fixes", options.no_fixes, "Run no file cases or reproducers with the lab's fixes")
       .excludes(fixes);
   const Args::Option budget = add_budget_option(
       args, options.budget_end,

@@ -147,17 +147,18 @@ CasesToTry cases_to_try(const TryCaseRequest& request, const RunOptions& run,
     for (const std::string& name : names)
       if (is_smoke_case(name)) out.first_cases.insert(name);
   }
-  // These fail on both kernels, which takes minutes to confirm and shows no regression.
-  const std::vector<std::string> failing_reproducers =
-      reproducers_among(names, bugs_of_kernel(base, run.repository, run.known_bugs).possible);
+  // These may fail on both kernels, which takes minutes to confirm and shows no regression.
+  const KernelBugs bugs = bugs_of_kernel(base, run.repository, run.known_bugs);
+  const std::vector<std::string> failing_reproducers = reproducers_among(names, bugs.possible);
   for (const std::string& name : failing_reproducers) out.first_cases.erase(name);
   std::vector<std::string> with_fixes;
   if (request.wants_fixes && !has_patches(base)) {
     std::ranges::copy_if(names, std::back_inserter(with_fixes), [&](const std::string& name) {
       return request.has_named_cases || is_file_case(*find_case(name));
     });
-    if (choice.selection != "all") {  // --cases implies "all"
-      add_missing_names(with_fixes, failing_reproducers);
+    // A user's tree may have a fix of its own, and the lab's fix would hide its loss. --cases implies "all".
+    if (bugs.is_recorded && choice.selection != "all") {
+      add_missing_names(with_fixes, prepare_runnable_cases(failing_reproducers, run, out.left_out, stop));
       for (const std::string& name : failing_reproducers) std::erase(names, name);
     }
   }
