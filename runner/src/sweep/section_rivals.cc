@@ -17,7 +17,8 @@ std::string read_status_command(Lab& lab) {
   else
     files += "dlm/* dlm/comms/*/* /sys/kernel/dlm/*/* ";
   if (lab.topology().file_system == "gfs2")
-    files += "gfs2/*/gl* /sys/fs/gfs2/*/* /sys/fs/gfs2/*/lock_module/*";
+    files += fmt::format("gfs2/*/{} /sys/fs/gfs2/*/* /sys/fs/gfs2/*/lock_module/*",
+                         avoid_known_bug(lab, "gfs2-glockfd-crashes") ? "gl*s" : "gl*");
   else
     files += fmt::format("ocfs2/*/{}", avoid_known_bug(lab, "fs-state-after-recovery") ? "[!f]*" : "*");
   // Files come and go, and some cannot be read.
