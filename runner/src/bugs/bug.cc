@@ -88,13 +88,20 @@ void check_bug_patches(const TomlReader& in, const char* key, const BugKernel& k
 }
 
 void check_case_patterns(const TomlReader& in, const char* key, const std::vector<std::string>& patterns) {
-  // The tests of external suites are known only when these run.
+  // The tests of external suites and the trials of a sweep are known only when these run.
+  const auto is_of_running_suite = [](const std::string& pattern) {
+    const std::string suite = pattern.substr(0, pattern.find('.'));
+    return suite == kXfstestsSuite || suite == kExternalSuiteName || suite == "Sweep";
+  };
+  const auto names_case = [](const std::string& pattern) {
+    // The point of a scenario follows its slash.
+    const std::string of_case =
+        pattern.starts_with("Scenario.") ? pattern.substr(0, pattern.find('/')) : pattern;
+    return std::ranges::any_of(
+        all_cases(), [&](const RegisteredCase& one) { return wildcard_matches(of_case, one.full_name()); });
+  };
   for (const std::string& pattern : patterns)
-    if (!pattern.starts_with(fmt::format("{}.", kXfstestsSuite)) &&
-        !pattern.starts_with(fmt::format("{}.", kExternalSuiteName)) &&
-        std::ranges::none_of(all_cases(), [&](const RegisteredCase& one) {
-          return wildcard_matches(pattern, one.full_name());
-        }))
+    if (!is_of_running_suite(pattern) && !names_case(pattern))
       in.fail_at_key(key, "{}: no case matches this pattern: `{} list` shows all cases", pattern,
                      invoked_program_name());
 }

@@ -242,6 +242,8 @@ refused 'unknown gtest flag' 2 '--gtest_frobnicate: unknown GoogleTest flag' run
 refused 'gtest flag with a bad value' 2 '--gtest_repeat: "often" is not a whole number' run --gtest_repeat=often
 refused 'gtest flag without its value' 2 '--gtest_filter: needs a value' run --gtest_filter
 
+lists_all_bugs() { O2LAB_ROOT=$repository lab repro >/dev/null; }
+check 'repro: accepts every shipped record' lists_all_bugs
 refused 'repro: no such bundle' 2 'none\.tar\.zst: no such bundle' repro "$tmp/none.tar.zst"
 echo 'no archive' >"$tmp/text.tar.zst"
 refused 'repro: not an archive' 2 'text\.tar\.zst: not a complete' repro "$tmp/text.tar.zst"
