@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "sweep/scenarios.h"
 
+#include "bugs/kernel_bugs.h"
 #include "fault/write_classifier.h"
 #include "sweep/scenario_cluster.h"
 
@@ -107,16 +108,24 @@ void names_scenario(Lab& lab) {
   for (const char* message : {"*_LOCK", "PROXY_AST", "REQUEST"})
     for (const char* type : {"dentry", "open", "inode"})
       focus.push_back(fmt::format("{}*-{}", message, type));
+  const bool avoids_signal =
+      lab.topology().file_system == "gfs2" && avoid_known_bug(lab, "gfs2-killed-holder-leaks-file");
+  const std::string start_reader =
+      avoids_signal ? "[ -p /run/end ] || mkfifo /run/end; cat /run/end" : "sleep 1d";
+  const std::string end_reader = avoids_signal ? ": >/run/end" : "kill $p";
   ScenarioCluster::run(lab, [&](ScenarioCluster& cluster) {
     cluster.on({3}, "create two files",
                R"(cd /mnt; : >log; printf 'old\n%7000s' >name; printf 'new\n%7000s' >next; sync)");
     cluster.on({1}, "open the old file",
-               "[ -e /mnt/next ]; exec 9</mnt/name; sleep 1d >&- 2>&- & echo $! >/run/reader");
+               fmt::format("[ -e /mnt/next ]; exec 9</mnt/name; {} >/dev/null 2>&1 & echo $! >/run/reader",
+                           start_reader));
     cluster.section(focus, [&] {
       cluster.on({2}, "replace the file", "mv /mnt/next /mnt/name; sync /mnt");
       cluster.on(
           {1}, "read and close the replaced file",
-          "read p </run/reader; read x </proc/$p/fd/9; [ $x = old ]; kill $p; while [ -e /proc/$p ]; do sleep 3; done; sync");
+          fmt::format(
+              "read p </run/reader; read x </proc/$p/fd/9; [ $x = old ]; {}; while [ -e /proc/$p ]; do sleep 3; done; sync",
+              end_reader));
     });
     // Only the death of the node that renames may undo the rename.
     cluster.on(cluster.members(), "see the whole rename or none of it",
