@@ -28,8 +28,8 @@ expect 'other crashes match no bug for certain' '.bugs[] | select(.doubt == "").
 mkdir dated
 for sample in "$samples"/*.log; do sed -E 's/^\[[ 0-9.]+\] /2026-03-02T10:11:12Z /' "$sample" >"dated/${sample##*/}"; done
 expect 'after a date without a host, the same bugs match' '.bugs[].id' "$(jq -r '[.bugs[].id] | join("; ")' samples.json)" dated/*
-mapfile -t logging < <(grep -lE '^(console|log) =|^verdict = .*(BUG in|WARNING in|dereference|locking)' "$repository"/cases/bugs/*/bug.toml |
-  grep -vE '/(interrupted-replay-|gfs2-crash-revives-)') # their log lines show only that a node has died
+mapfile -t logging < <(grep -lE '^(console|log) =|^verdict = .*(BUG in|WARNING in|dereference|\<locking)' "$repository"/cases/bugs/*/bug.toml |
+  grep -vE '/(interrupted-replay-|gfs2-crash-revives-|purged-resource-)') # their log lines show only a death or a refused migration
 check 'each bug with a symptom in the kernel log has [[logged]]' test -z "$(grep -LxF '[[logged]]' "${logging[@]}")"
 
 use_only_bugs copy-within-file-fails fiemap-locks-inode-twice freed-twice-at-umount deleted-file-keeps-space \
