@@ -156,10 +156,14 @@ CasesToTry cases_to_try(const TryCaseRequest& request, const RunOptions& run,
     std::ranges::copy_if(names, std::back_inserter(with_fixes), [&](const std::string& name) {
       return request.has_named_cases || is_file_case(*find_case(name));
     });
-    // A user's tree may have a fix of its own, and the lab's fix would hide its loss. --cases implies "all".
-    if (bugs.is_recorded && choice.selection != "all") {
-      add_missing_names(with_fixes, prepare_runnable_cases(failing_reproducers, run, out.left_out, stop));
-      for (const std::string& name : failing_reproducers) std::erase(names, name);
+    if (choice.selection != "all") {  // --cases implies "all"
+      std::map<std::string, size_t> counted_below;
+      add_missing_names(with_fixes,
+                        prepare_runnable_cases(failing_reproducers, run,
+                                               bugs.is_recorded ? out.left_out : counted_below, stop));
+      // A user's tree may have a fix of its own, and the lab's fix would hide its loss.
+      if (bugs.is_recorded)
+        for (const std::string& name : failing_reproducers) std::erase(names, name);
     }
   }
   std::vector<std::string> lockdep;
