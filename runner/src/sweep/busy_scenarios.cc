@@ -47,9 +47,11 @@ void run_busy_scenario(Lab& lab, const BusyScenario& scenario) {
 }
 
 std::string stop_stack_command(Lab& lab, const ScenarioCluster& cluster) {
-  // dlm_controld ignores the signal until it has left the last lockspace.
+  // dlm_controld ignores the signal until it has left the last lockspace. pidof overlooks a process that
+  // is exiting, although it still has the files that keep a successor from starting.
   if (!lab.has_o2cb())
-    return "for d in dlm_controld corosync; do while p=$(pidof $d); do kill $p || :; sleep 1; done; done";
+    return "for d in dlm_controld corosync; do while grep -qsx $d /proc/[0-9]*/comm; do "
+           "kill $(pidof $d) 2>&- || :; sleep 1; done; done";
   return (cluster.is_user_mode() ? o2cb_script::remove_region(lab.topology(), lab.o2cb().uuid(), kEventNode)
                                  : "") +
          o2cb_script::remove_cluster(lab.topology());
