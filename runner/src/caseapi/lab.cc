@@ -8,6 +8,7 @@
 #include "fault/fault_effect.h"
 #include "judge/clock_lag.h"
 #include "judge/fencing/fence_interval.h"
+#include "judge/notice_interrupt.h"
 #include "stack/o2cb_events.h"
 #include "stack/o2cb_script.h"
 
@@ -61,6 +62,7 @@ Undo Lab::fault_guard(std::function<void()> undo) {
     events_.add(0, event_type::kFaultRemovalFailed, {{"error", error.what()}});
     const auto* known = dynamic_cast<const Error*>(&error);
     if (known != nullptr && known->kind() == ErrorKind::node_gone) return;
+    notice_interrupt(record_);
     record_.fail(FailureClass::infra, fmt::format("a fault could not be undone: {}", error.what()));
   });
 }

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "caseapi/trigger_engine.h"
 
-#include <poll.h>
-
 #include <csignal>
 
 #include "base/process/signals.h"
@@ -13,6 +11,7 @@
 #include "caseapi/task_parks.h"
 #include "cluster/volume_disks.h"
 #include "fault/write_classifier.h"
+#include "judge/notice_interrupt.h"
 #include "kernel/sleep_module.h"
 
 namespace o2lab {
@@ -222,7 +221,7 @@ void TriggerEngine::run_in_background(size_t index, std::function<void()> work) 
       const BusyScope busy;
       work();
     } catch (const std::exception& error) {
-      if (pollfd stop{stop_signal_fd(), POLLIN, 0}; ::poll(&stop, 1, 0) > 0) lab_.record().mark_interrupted();
+      notice_interrupt(lab_.record());
       const auto* known = dynamic_cast<const Error*>(&error);
       const bool is_infra = known == nullptr || known->kind() == ErrorKind::infra;
       if (!lab_.record().failed())
@@ -246,6 +245,7 @@ void TriggerEngine::release_entry(size_t index) {
     try {
       release_park(*node);
     } catch (const Error& error) {
+      notice_interrupt(lab_.record());
       // The task may still wait, so whatever hangs from now on says nothing about the kernel.
       lab_.record().tolerate_reports("hung task: ");
       if (!lab_.record().failed())

@@ -6,6 +6,7 @@
 #include "base/time/lab_clock.h"
 #include "bugs/kernel_bugs.h"
 #include "caseapi/trigger_engine.h"
+#include "judge/notice_interrupt.h"
 
 namespace o2lab {
 
@@ -62,6 +63,7 @@ void SectionRivals::accompany(const std::stop_token& stop) {
       jobs_.start(node, "use a shared lock", "rival", "read x </mnt/log || :; echo >>/mnt/log",
                   NodeJobs::Order::at_once);
   } catch (const std::exception& error) {
+    notice_interrupt(lab_.record());
     if (!lab_.record().failed())
       lab_.record().fail(FailureClass::expectation, fmt::format("cannot start a rival: {}", error.what()));
   }

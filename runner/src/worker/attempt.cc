@@ -22,6 +22,7 @@
 #include "judge/failure/finding_id.h"
 #include "judge/fence_oracle.h"
 #include "judge/locks/lock_state.h"
+#include "judge/notice_interrupt.h"
 #include "judge/setup_failure.h"
 #include "reproducer/reproducer_file.h"
 #include "stack/mkfs_command.h"
@@ -211,6 +212,7 @@ void CaseAttempt::run_and_record_errors(const std::function<void()>& work) {
   } catch (const Error& error) {
     lab_.record_error(error, evidence_.record, std::exchange(thrown_at_, {}));
   } catch (const std::exception& error) {
+    notice_interrupt(evidence_.record);
     evidence_.record.fail(FailureClass::infra, error.what());
   }
 }
