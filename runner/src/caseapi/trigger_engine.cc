@@ -3,7 +3,6 @@
 
 #include <csignal>
 
-#include "base/process/signals.h"
 #include "base/text/count_text.h"
 #include "base/time/clock_deadline.h"
 #include "base/time/lab_clock.h"
