@@ -83,22 +83,23 @@ set_tests_properties(compile-runner-tests compile-releases compile-mutation-tool
 # This test comes first, while results/latest is still the run of `make lab-test`.
 o2lab_test(triage-of-run nodes 300 runner/tests/nodes/triage_run_test.sh)
 set_tests_properties(triage-of-run PROPERTIES COST 100000)
-o2lab_test(cases-on-debian nodes 2400 build/o2lab run --kernel debian --selection lab-test --jobs auto SIGNAL INT)
 # A few short cases keep the other documented configurations working between nightly runs. Those of one test share a checkpoint.
 set(RUN_ALL build/o2lab run --jobs auto --no-skips)
 set(SHORT_CASES Failover.DirtyJournalIsReplayedAndLocksAreGranted Fencing.OneOfThreeCutOffTheNetworkFences)
+o2lab_test(cases-on-debian nodes 1500 ${RUN_ALL} --kernel debian ${SHORT_CASES} SIGNAL INT)
 o2lab_test(cases-on-gfs2 nodes 1500 ${RUN_ALL} --fs gfs2 ${SHORT_CASES} SIGNAL INT)
 o2lab_test(cases-on-linux-6.1 nodes 1500 ${RUN_ALL} --kernel debian-6.1 ${SHORT_CASES} SIGNAL INT)
 o2lab_test(cases-under-pacemaker nodes 1500 ${RUN_ALL} FailoverStack.HungIsFencedByTheHost FailoverStack.SplitIsDecidedByFencing SIGNAL INT)
 # On a new machine, kernel-scripts skips this test, because no kernel source has been downloaded yet.
 o2lab_test(patches-apply nodes 900 kernel-config/test.sh "applies_to_every_version|real_postings")
-o2lab_test(robustness nodes 2000 runner/tests/nodes/robust_test.sh)
+o2lab_test(robustness nodes 2000 runner/tests/nodes/robust_test.sh success signals killed scripts user full_disk)
 # These two share the host: one uses a single CPU, and the other often waits.
 set_tests_properties(patches-apply robustness PROPERTIES RUN_SERIAL OFF)
 o2lab_test(releases-on-nodes nodes 900 env O2LAB_MINIMAL=yes runner/tests/scripts/promises_test.sh
            --kernel stock Heartbeat.RegionOnDiskNamesTheMountedNodes AFTER compile-releases)
 
 # A nightly run starts these in parallel, in a directory with its own builds. Tests that need git or the Makefile name the checkout.
+o2lab_test(robustness-all nightly 3600 runner/tests/nodes/robust_test.sh)
 o2lab_test(debugging nightly 1800 runner/tests/nodes/debug_test.sh NEEDS gdb)
 o2lab_test(script-verdicts nightly 1800 runner/tests/nodes/script_verdicts_test.sh)
 o2lab_test(case-log nightly 1800 runner/tests/nodes/case_log_test.sh)
