@@ -5,7 +5,6 @@
 
 #include "base/text/count_text.h"
 #include "kernel/changed_files.h"
-#include "kernel/module_code.h"
 
 namespace o2lab {
 
@@ -99,10 +98,13 @@ bool has_comparable_modules(const fs::path& base, const fs::path& patched) {
 ChangedFunctions find_changed_functions(const fs::path& base, const fs::path& patched) {
   CodeDifferences differences;
   std::map<std::string, FunctionNames> callers_by_callee;
+  std::map<std::string, std::vector<CallSite>> calls_by_function;
   for (const fs::path& module : cluster_modules_in(patched)) {
     const ModuleCode code = read_module_code(patched / module);
-    for (const auto& [name, function] : code)
+    for (const auto& [name, function] : code) {
       for (const std::string& callee : function.callees) callers_by_callee[callee].insert(name);
+      calls_by_function[name].append_range(function.calls);
+    }
     if (!fs::exists(base / module))
       differences.add({}, code);
     else if (read_file(base / module) != read_file(patched / module))
@@ -116,6 +118,7 @@ ChangedFunctions find_changed_functions(const fs::path& base, const fs::path& pa
   out.changed.resize(std::min(out.changed.size(), ChangedFunctions::kMaxCount));
   out.callers.resize(std::min(out.callers.size(), ChangedFunctions::kMaxCount - out.changed.size()));
   out.omitted_count = count - out.all().size();
+  for (const std::string& function : out.all()) out.calls.append_range(calls_by_function[function]);
   return out;
 }
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/fd.h"
+#include "kernel/module_code.h"
 
 namespace o2lab {
 
@@ -20,6 +21,7 @@ struct ChangedFunctions {
   std::vector<std::string> callers;       ///< of `changed`; if these are few, also their callers
   std::vector<std::string> removed = {};  ///< only the base has these; at most kMaxCount
   size_t omitted_count = 0;               ///< of the changed functions and callers beyond kMaxCount
+  std::vector<CallSite> calls = {};       ///< in `changed` and `callers`
 
   /// Returns the changed functions, and then their callers.
   std::vector<std::string> all() const;

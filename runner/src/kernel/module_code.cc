@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "kernel/module_code.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cstdlib>
 
@@ -20,6 +22,7 @@ struct Instruction {
 
 struct CodeSymbol {
   std::string name;
+  int64_t address = 0;
   std::vector<Instruction> instructions = {};
 };
 
@@ -28,10 +31,6 @@ using SymbolsBySection = std::map<std::string, SymbolsByAddress>;
 
 int64_t leading_hex_number(const std::string& text) {
   return std::strtoll(text.c_str(), nullptr, 16);
-}
-
-std::string without_compiler_suffix(const std::string& symbol) {
-  return symbol.substr(0, symbol.find('.'));
 }
 
 /// Parses a line such as "  1f:<TAB>call   24 <f+0x24><TAB>20: R_X86_64_PLT32<TAB>printk-0x4".
@@ -66,6 +65,7 @@ SymbolsBySection parse_disassembly(const std::string& text) {
       continue;
     } else if (line.ends_with(">:")) {
       symbol = &out[section][leading_hex_number(line)];
+      symbol->address = leading_hex_number(line);
       symbol->name = trimmed(line.substr(line.find('<')), "<>:");
     } else if (const std::vector<std::string> columns = split_at(line, '\t');
                symbol != nullptr && columns.size() > 1 && columns[0].ends_with(':')) {
@@ -90,7 +90,7 @@ std::string relocated_name(const SymbolsBySection& all, const std::string& reloc
   const std::string name = relocation.substr(0, sign);
   const CodeSymbol* symbol = symbol_at(
       all, name, leading_hex_number(relocation.substr(sign)) + (is_branch ? kBranchOperandBytes : 0));
-  return without_compiler_suffix(symbol != nullptr ? symbol->name : name);
+  return symbol != nullptr ? symbol->name : name;
 }
 
 /// A line that a patch adds or removes changes the value of __LINE__ in all messages below it.
@@ -118,14 +118,15 @@ void add_operands(const Instruction& one, FunctionCode& out) {
   out.logic += operands;
 }
 
-void add_symbol(const SymbolsBySection& all, const std::string& section, const CodeSymbol& symbol,
-                FunctionCode& out) {
+void add_symbol(const SymbolsBySection& all, const std::string& module, const std::string& section,
+                const CodeSymbol& symbol, FunctionCode& out) {
+  std::map<std::string, int> call_counts;
   for (const Instruction& one : symbol.instructions) {
     out.logic += "\n" + one.mnemonic + " ";
     const bool is_branch = one.operands.ends_with('>');
     if (!is_branch) {
       add_operands(one, out);
-      out.logic += relocated_name(all, one.relocation, false);
+      out.logic += without_compiler_suffix(relocated_name(all, one.relocation, false));
       continue;
     }
     const int64_t address = leading_hex_number(one.operands);
@@ -137,14 +138,21 @@ void add_symbol(const SymbolsBySection& all, const std::string& section, const C
       continue;
     }
     const std::string callee = one.relocation.empty() && target != nullptr
-                                   ? without_compiler_suffix(target->name)
+                                   ? target->name
                                    : relocated_name(all, one.relocation, true);
-    out.logic += callee;
-    out.callees.insert(callee);
+    out.logic += without_compiler_suffix(callee);
+    out.callees.insert(without_compiler_suffix(callee));
+    if (one.mnemonic.ends_with("call"))
+      out.calls.push_back({symbol.name, callee, ++call_counts[callee],
+                           fmt::format("{}:{}+{}", module, symbol.name, one.address - symbol.address)});
   }
 }
 
 }  // namespace
+
+std::string without_compiler_suffix(const std::string& symbol) {
+  return symbol.substr(0, symbol.find('.'));
+}
 
 ModuleCode read_module_code(const fs::path& module) {
   const ProgramResult result = run_program(
@@ -159,7 +167,7 @@ ModuleCode read_module_code(const fs::path& module) {
     for (const auto& [address, symbol] : symbols)
       if (const std::string name = without_compiler_suffix(symbol.name);
           !name.empty() && !symbol.instructions.empty())
-        add_symbol(all, section, symbol, out[name]);
+        add_symbol(all, module.stem(), section, symbol, out[name]);
   return out;
 }
 

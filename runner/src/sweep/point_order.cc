@@ -2,6 +2,8 @@
 #include "sweep/point_order.h"
 
 #include <algorithm>
+#include <limits>
+#include <ranges>
 
 #include "sweep/scenarios.h"
 
@@ -65,9 +67,29 @@ int weight_of_scenario(const std::string& name) {
   return name.starts_with(kBusyScenarioPrefix) ? 3 : 5;
 }
 
+/// The window of a race is usually next to the changed lines, so a place with N nearer places gets one park
+/// for every N parks of the nearest. The places in `functions` and the others are counted separately.
+std::map<std::string, int64_t> weights_of_places(const std::vector<std::string>& functions,
+                                                 const Points& points, const CallDistances& distances) {
+  std::map<bool, std::map<std::string, int>> groups;
+  for (const SweepPoint& point : points) {
+    const std::optional<KernelPlace> place = KernelPlace::parse(point.trigger.kind);
+    if (point.disturbance != Disturbance::park || !place) continue;
+    const auto known = distances.find({place->function, place->callee, place->ordinal});
+    groups[std::ranges::contains(functions, point.parked_function())][point.trigger.kind] =
+        known == distances.end() ? std::numeric_limits<int>::max() : known->second;
+  }
+  std::map<std::string, int64_t> out;
+  for (const auto& group : groups | std::views::values)
+    for (const auto& [place, distance] : group)
+      out[place] = std::max<int64_t>(
+          1, std::ranges::count_if(group, [&](const auto& other) { return other.second < distance; }));
+  return out;
+}
+
 /// A few functions have thousands of parks, so the time suffices only for the likeliest of each place. All
 /// places take the scenarios in the same order, which lets their points share batches.
-void sort_parks_by_likelihood(Points& points) {
+void sort_parks_by_likelihood(Points& points, std::map<std::string, int64_t> weights) {
   const auto is_park = [](const SweepPoint& point) { return point.disturbance == Disturbance::park; };
   std::map<std::string, int64_t> visits;
   for (const SweepPoint& point : points)
@@ -78,8 +100,9 @@ void sort_parks_by_likelihood(Points& points) {
   });
   std::map<std::string, int> turns;
   sort_points_by(points, [&](const SweepPoint& point) {
-    return is_park(point) ? std::pair(turns[point.trigger.kind]++, visits[point.trigger.kind])
-                          : std::pair(0, int64_t{0});
+    const std::string& place = point.trigger.kind;
+    return is_park(point) ? std::pair(++turns[place] * weights[place], visits[place])
+                          : std::pair<int64_t, int64_t>();
   });
 }
 
@@ -102,8 +125,9 @@ void limit_parks_per_place(Points& points) {
   points = std::move(kept);
 }
 
-void prefer_parks_in(const std::vector<std::string>& functions, Points& points) {
-  sort_parks_by_likelihood(points);
+void prefer_parks_in(const std::vector<std::string>& functions, Points& points,
+                     const CallDistances& distances) {
+  sort_parks_by_likelihood(points, weights_of_places(functions, points, distances));
   std::map<std::pair<Disturbance, bool>, int> turns;
   sort_points_by(points, [&](const SweepPoint& point) {
     const bool is_park = point.disturbance == Disturbance::park;

@@ -22,6 +22,7 @@ class PointQueue {
   explicit PointQueue(const SweepState& state) : state_(state) {}
   void push_back(size_t point, Position position = Position::any) { waiting_.push_back({point, position}); }
   void push_front(size_t point, Position position = Position::any) { waiting_.push_front({point, position}); }
+  void clear() { waiting_.clear(); }
   /// Returns the first point, and the next ones of its scenario that may follow it. Empty at the end.
   std::vector<size_t> take_batch();
 

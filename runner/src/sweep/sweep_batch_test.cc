@@ -101,6 +101,22 @@ TEST(PointOrder, ChangedPlacesMeetADeathFirstWithTheEarliestTask) {
                           "BusyDeath-node1", "BusyPurge-node2-nth4", "BusyDeath-node1-nth4", "Lock-node2"}));
 }
 
+TEST(PointOrder, PlacesNearTheChangeGetMoreParks) {
+  std::vector<SweepPoint> points;
+  for (int call = 1; call <= 5; ++call)
+    for (int node = 1; node <= 9; ++node)
+      points.push_back(
+          derive_park_points({visits(fmt::format("f:after:up_read:{}", call), 1, node)}, {}).front());
+  prefer_parks_in({"f"}, points,
+                  {{{"f", "up_read", 5}, 0},
+                   {{"f", "up_read", 4}, 3},
+                   {{"f", "up_read", 3}, 9},
+                   {{"f", "up_read", 2}, 50}});
+  std::string order;
+  for (const SweepPoint& point : std::span(points).first(12)) order += point.trigger.kind.back();
+  EXPECT_EQ(order, "453452451345");
+}
+
 TEST(PointQueue, BatchInChosenFunctionsTakesOnlyPointsThatAreAlmostDue) {
   SweepState state{.repeatable_scenarios = {"Near", "Other"}};
   for (size_t index = 0; index < 100; ++index)

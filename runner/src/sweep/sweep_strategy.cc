@@ -2,6 +2,7 @@
 #include "sweep/sweep_strategy.h"
 
 #include <algorithm>
+#include <limits>
 
 #include "base/files/installed.h"
 #include "base/shell_words.h"
@@ -13,7 +14,6 @@
 #include "report/text/text.h"
 #include "run/first_lines.h"
 #include "run/worker_pool.h"
-#include "sweep/point_order.h"
 #include "sweep/scenarios.h"
 #include "sweep/sweep_report.h"
 #include "sweep/sweep_trials.h"
@@ -52,18 +52,40 @@ void SweepStrategy::run(WorkerPool& pool) {
     });
     status_line_.clear();
   };
+  const auto run_points = [&](ptrdiff_t count) {
+    queue_points();
+    points_to_start_ = count;
+    if (count > 0) run_queue();
+    queue_.clear();
+  };
   for (size_t index = 0; index < state_.findings.size(); ++index) {
     write_folder(state_.findings[index]);
     if (state_.findings[index].repetition.empty() && !options_.only_lists)
       tasks_.push_back({Task::Kind::repeat, index});
   }
-  for (size_t index = 0; index < options_.scenarios.size(); ++index)
-    if (!state_.recorded_events.contains(options_.scenarios[index].name))
-      tasks_.push_back({Task::Kind::record, index});
+  queue_recordings(false);
+  if (!options_.later_scenarios.empty()) {
+    run_queue();
+    if (has_parks_in_all_main_functions()) run_points(kPointsBeforeLaterScenarios);
+    queue_recordings(true);
+  }
   run_queue();
-  queue_points();
-  if (!options_.only_lists) run_queue();
+  run_points(options_.only_lists ? 0 : std::numeric_limits<ptrdiff_t>::max());
   save_state(true);
+}
+
+void SweepStrategy::queue_recordings(bool of_later_scenarios) {
+  for (size_t index = 0; index < options_.scenarios.size(); ++index)
+    if (const std::string& name = options_.scenarios[index].name;
+        !state_.recorded_events.contains(name) &&
+        options_.later_scenarios.contains(name) == of_later_scenarios)
+      tasks_.push_back({Task::Kind::record, index});
+}
+
+bool SweepStrategy::has_parks_in_all_main_functions() const {
+  return std::ranges::all_of(options_.main_functions, [&](const std::string& function) {
+    return std::ranges::contains(state_.points, function, &SweepPoint::parked_function);
+  });
 }
 
 void SweepStrategy::drop_repeated_resets() {
@@ -75,6 +97,9 @@ void SweepStrategy::drop_repeated_resets() {
                       scenario.suite == kScenarioSuite ? "" : scenario.name, point.name);
   };
   std::map<std::invoke_result_t<decltype(key_of), SweepPoint>, std::string> owners;
+  for (const SweepPoint& point : state_.points)
+    if (point.disturbance == Disturbance::reset && point.was_reached())
+      owners.emplace(key_of(point), point.scenario);
   for (const bool is_repeatable : {true, false})
     for (const SweepPoint& point : state_.points)
       if (point.disturbance == Disturbance::reset &&
@@ -98,7 +123,7 @@ void SweepStrategy::queue_points() {
   if (!state_.settings.is_exhaustive && state_.settings.functions.empty()) limit_parks_per_place(points);
   if (!state_.settings.functions.empty())
     prefer_parks_in(options_.main_functions.empty() ? state_.settings.functions : options_.main_functions,
-                    points);
+                    points, options_.distances);
   if (options_.position)
     std::ranges::stable_sort(points, {},
                              [&](const SweepPoint& point) { return options_.position->turn_of(point); });
@@ -139,8 +164,10 @@ std::optional<Trial> SweepStrategy::next_trial(const Trial*) {
   if (!tasks_.empty()) {
     task = tasks_.front();
     tasks_.pop_front();
-  } else if (task.batch = queue_.take_batch(); task.batch.empty()) {
-    return std::nullopt;
+  } else {
+    if (points_to_start_ > 0) task.batch = queue_.take_batch();
+    if (task.batch.empty()) return std::nullopt;
+    points_to_start_ -= std::ssize(task.batch);
   }
   std::vector<SweepPoint> points;
   for (const size_t index : task.batch) points.push_back(state_.points[index]);

@@ -10,6 +10,7 @@
 #include "kernel/builds.h"
 #include "run/activity_line.h"
 #include "run/strategy.h"
+#include "sweep/point_order.h"
 #include "sweep/point_queue.h"
 #include "sweep/sweep_state.h"
 #include "worker/run_options.h"
@@ -27,6 +28,10 @@ class SweepStrategy : public Strategy {
     std::FILE* out = stdout;
     /// Those of SweepSettings::functions whose parks matter most. Empty: all.
     std::vector<std::string> main_functions = {};
+    CallDistances distances = {};  ///< from the change in `main_functions`
+    /// These are recorded only after the first points of the other scenarios, unless those have missed one of
+    /// `main_functions`.
+    std::set<std::string> later_scenarios = {};
   };
   SweepStrategy(const RunOptions& run, SweepState state, Options options);
 
@@ -38,6 +43,7 @@ class SweepStrategy : public Strategy {
 
  protected:
   const SweepState& state() const { return state_; }
+  bool is_recording_next() const { return !tasks_.empty() && tasks_.front().kind == Task::Kind::record; }
   std::string progress_text() const;
   /// Marks the failure as expected and returns the IDs of the bugs, if known bugs explain it.
   std::string excuse_known_bugs(const SweepPoint& point, CaseResult& result) const;
@@ -48,6 +54,7 @@ class SweepStrategy : public Strategy {
 
  private:
   static constexpr int kMaxRecordings = 3;
+  static constexpr ptrdiff_t kPointsBeforeLaterScenarios = 100;
   struct Task {
     enum class Kind { record, points, repeat } kind;
     size_t index = 0;  ///< of the scenario or the finding
@@ -55,6 +62,8 @@ class SweepStrategy : public Strategy {
   };
 
   void drop_repeated_resets();
+  void queue_recordings(bool of_later_scenarios);
+  bool has_parks_in_all_main_functions() const;
   void queue_points();
   void save_state(bool is_final);
   void on_recording(const CaseSpec& scenario, const nlohmann::json& output, CaseResult& result);
@@ -74,6 +83,7 @@ class SweepStrategy : public Strategy {
   fs::path run_dir_;
   std::deque<Task> tasks_;  ///< these go before the points
   PointQueue queue_{state_};
+  ptrdiff_t points_to_start_ = 0;
   HostClock::time_point next_save_at_;
   HostClock::time_point started_at_;
   ptrdiff_t points_done_at_start_ = 0;  ///< before --resume

@@ -78,7 +78,7 @@ std::vector<std::string> regression_cases_for_changed_files(const std::vector<st
     });
   std::vector<std::string> out = choose_cheap_reproducers(reproducers, paths), races;
   for (const RegisteredCase& one : all_cases())
-    if (one.spec.suite == "Races" && !contains(one.spec.name, "/")) races.push_back(one.full_name());
+    if (one.spec.suite == kRacesSuite && !contains(one.spec.name, "/")) races.push_back(one.full_name());
   for (const std::string& name : register_existing_variants(races, race_variants_for_changed_files(paths)))
     out.push_back(name);
   return out;

@@ -11,6 +11,8 @@
 
 namespace o2lab {
 
+inline constexpr const char* kRacesSuite = "Races";
+
 /// Returns true if the kernel source file `path` is executed only by cases on the "dlm" cluster stack. The
 /// default cases do not cover fs/dlm, fs/gfs2 or OCFS2's glue to fs/dlm.
 bool is_only_covered_by_dlm_stack(const std::string& path);

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Finds the code addresses of source lines in the DWARF line tables of kernel modules.
+// Translates between source lines and code addresses with the debug information of kernel modules.
 #include <dwarf.h>
 #include <elfutils/libdwfl.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <memory>
+#include <span>
+#include <utility>
 
 #include "base/error.h"
 #include "commands/try/line_probes.h"
@@ -20,6 +23,30 @@ int skip_separate_debuginfo(Dwfl_Module*, void**, const char*, Dwarf_Addr, const
 
 const Dwfl_Callbacks kDwflCallbacks = {dwfl_build_id_find_elf, skip_separate_debuginfo,
                                        dwfl_offline_section_address, nullptr};
+
+std::vector<Dwarf_Die> take_scopes(Dwarf_Die* scopes, int count) {
+  const std::unique_ptr<Dwarf_Die, decltype(&std::free)> owner(scopes, &std::free);
+  return {std::from_range, std::span(scopes, static_cast<size_t>(std::max(count, 0)))};
+}
+
+/// Returns the innermost scope first. dwarf_getscopes() alone continues at the definition of an inlined
+/// function instead of its caller.
+std::vector<Dwarf_Die> scopes_at(Dwarf_Die* unit, Dwarf_Addr address) {
+  Dwarf_Die* scopes = nullptr;
+  int count = dwarf_getscopes(unit, address, &scopes);
+  std::vector<Dwarf_Die> lexical = take_scopes(std::exchange(scopes, nullptr), count);
+  if (lexical.empty()) return {};
+  count = dwarf_getscopes_die(lexical.data(), &scopes);
+  return take_scopes(scopes, count);
+}
+
+/// Returns 0 if the attribute is missing.
+Dwarf_Word number_in(Dwarf_Die& entry, unsigned name) {
+  Dwarf_Attribute attribute;
+  Dwarf_Word out = 0;
+  dwarf_formudata(dwarf_attr(&entry, name, &attribute), &out);
+  return out;
+}
 
 class ModuleLineTable {
  public:
@@ -58,6 +85,17 @@ class ModuleLineTable {
         const FileLine line{path->second, number};
         if (lines.contains(line)) out[line].insert(place_at(address));
       }
+    }
+  }
+
+  void add_source_lines(const std::set<std::string>& addresses,
+                        std::map<std::string, std::vector<FileLine>>& out) const {
+    for (const auto& [begin, function] : functions_) {
+      if (functions_per_name_.at(function.name) > 1) continue;
+      const std::string prefix = fmt::format("{}:{}+", name_, function.name);
+      for (auto at = addresses.lower_bound(prefix); at != addresses.end() && at->starts_with(prefix); ++at)
+        if (auto lines = lines_at(begin + std::stoull(at->substr(prefix.size()))); !lines.empty())
+          out[*at] = std::move(lines);
     }
   }
 
@@ -105,6 +143,22 @@ class ModuleLineTable {
     return fmt::format("{}:{}+{}", name_, function.name, address - begin);
   }
 
+  std::vector<FileLine> lines_at(Dwarf_Addr address) const {
+    int number = 0;
+    const char* source =
+        dwfl_lineinfo(dwfl_module_getsrc(module_, address), nullptr, &number, nullptr, nullptr, nullptr);
+    Dwarf_Addr bias = 0;
+    Dwarf_Die* unit = dwfl_module_addrdie(module_, address, &bias);
+    Dwarf_Files* files = nullptr;
+    if (source == nullptr || unit == nullptr || dwarf_getsrcfiles(unit, &files, nullptr) != 0) return {};
+    std::vector<FileLine> out{{fs::path(source).filename(), number}};
+    for (Dwarf_Die& scope : scopes_at(unit, address - bias))
+      if (dwarf_tag(&scope) == DW_TAG_inlined_subroutine)
+        if (const char* file = dwarf_filesrc(files, number_in(scope, DW_AT_call_file), nullptr, nullptr))
+          out.emplace_back(fs::path(file).filename(), number_in(scope, DW_AT_call_line));
+    return out;
+  }
+
   std::unique_ptr<Dwfl, decltype(&dwfl_end)> dwfl_;
   std::string name_;
   Dwfl_Module* module_ = nullptr;
@@ -118,6 +172,14 @@ LineAddresses find_line_addresses(const fs::path& modules, const std::set<FileLi
   LineAddresses out;
   for (const fs::directory_entry& entry : fs::recursive_directory_iterator(modules))
     if (entry.path().extension() == ".ko") ModuleLineTable(entry.path()).add_places(lines, out);
+  return out;
+}
+
+std::map<std::string, std::vector<FileLine>> find_source_lines(const fs::path& modules,
+                                                               const std::set<std::string>& addresses) {
+  std::map<std::string, std::vector<FileLine>> out;
+  for (const fs::directory_entry& entry : fs::recursive_directory_iterator(modules))
+    if (entry.path().extension() == ".ko") ModuleLineTable(entry.path()).add_source_lines(addresses, out);
   return out;
 }
 

@@ -20,6 +20,11 @@ using LineAddresses = std::map<FileLine, std::set<std::string>>;
 /// Looks up the lines in the line tables of all modules below `modules`. Lines without code are omitted.
 LineAddresses find_line_addresses(const fs::path& modules, const std::set<FileLine>& lines);
 
+/// Returns the line of the code at each address in kprobe syntax, followed by the lines at which its function
+/// was inlined. The files have no directories. Addresses without debug information are omitted.
+std::map<std::string, std::vector<FileLine>> find_source_lines(const fs::path& modules,
+                                                               const std::set<std::string>& addresses);
+
 /// The coverage of one changed line.
 struct LineCoverage {
   ChangedLine changed_line;

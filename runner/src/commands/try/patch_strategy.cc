@@ -72,7 +72,7 @@ PatchStrategy::PatchStrategy(const Options& options, const RunOptions& run, Kern
       fits_(std::move(fits)) {
   for (const RegisteredCase* one : options_.cases) {
     subjects_.emplace(one->full_name(), Subject{one});
-    if (!options_.first_cases.empty() && !options_.first_cases.contains(one->full_name()))
+    if (options_.first_cases && !options_.first_cases->contains(one->full_name()))
       trials_.hold_case(one->full_name());
   }
   if (options_.sweeper != nullptr) trials_.postpone_doubtful_repetitions();

@@ -53,7 +53,8 @@ class PatchStrategy : public Strategy {
     std::vector<std::string> args_to_try_case = {};  ///< see args_to_try_case() in try_patch.h
     PatchFuzzer* fuzzer = nullptr;                   ///< runs on the same workers after the cases
     size_t known_bugs_hash = 0;                      ///< of the records that decide which steps a case omits
-    std::set<std::string> first_cases = {};          ///< those of `cases` that precede the sweep; empty: all
+    /// Those of `cases` that precede the sweep. The default is all.
+    std::optional<std::set<std::string>> first_cases = {};
     PatchSweeper* sweeper = nullptr;
     Lockdep lockdep = {};
     Fixes fixes = {};

@@ -48,7 +48,7 @@ class PatchStrategyTest : public StrategyTest {
   /// The kernels with lockdep are named "lockdep N".
   void plan_lockdep(bool is_cached) {
     options_.cases = {&late_case_};
-    options_.first_cases = {case_.full_name()};
+    options_.first_cases = std::set{case_.full_name()};
     options_.lockdep = {{&case_}, is_cached, [this](size_t count) {
                           ++lockdep_builds_;
                           return fmt::format("lockdep {}", count);

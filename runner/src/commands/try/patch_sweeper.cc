@@ -75,7 +75,8 @@ std::optional<Trial> PatchSweeper::next_trial(const Trial* last) {
   if (std::optional<Trial> trial = comparisons_->strategy.next_trial(last)) return trial;
   if (comparisons_->ends_sweep()) return std::nullopt;
   if (std::optional<Trial> trial = next_trial_of_check()) return trial;
-  if (end_ && HostClock::now() >= *end_) return std::nullopt;
+  // A recording is also the undisturbed run of its scenario.
+  if (end_ && HostClock::now() >= *end_ && !is_recording_next()) return std::nullopt;
   std::optional<Trial> trial = SweepStrategy::next_trial(last);
   if (!trial) return std::nullopt;
   if (!end_ && !trial->as.empty()) end_ = HostClock::now() + time_;

@@ -19,7 +19,8 @@ class PatchSweeper : public SweepStrategy {
     std::function<bool()> ends_sweep;
   };
 
-  /// `options.kernel` is the patched kernel. The points start within `time`, which follows the recordings.
+  /// `options.kernel` is the patched kernel. The points start within `time`, which follows the first
+  /// recordings.
   PatchSweeper(const RunOptions& run, const Options& options, ChangedFunctions functions, Duration time);
 
   void run_with(WorkerPool& pool, const Comparisons& comparisons);

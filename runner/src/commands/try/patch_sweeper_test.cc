@@ -31,13 +31,19 @@ class PatchSweeperTest : public StrategyTest {
   PatchSweeperTest() {
     scenario_.spec.suite = kScenarioSuite;
     register_sweep_case(scenario_);
+    later_scenario_.spec.suite = kScenarioSuite;
+    register_sweep_case(later_scenario_);
   }
   /// Returns the exit code.
   std::optional<int> try_patch(Behaviour with, Behaviour without) {
     SweepStrategy::Options sweep{.scenarios = {scenario_.spec}, .out = stderr};
+    if (has_later_scenario_) {
+      sweep.scenarios.insert(sweep.scenarios.begin(), later_scenario_.spec);
+      sweep.later_scenarios = {later_scenario_.spec.name};
+    }
     sweep.kernel.flavour = "1";
     sweep.kernel.info = nlohmann::json::object();
-    PatchSweeper sweeper(run_, sweep, {{"lookup"}, {"acquire"}}, sweep_time_);
+    PatchSweeper sweeper(run_, sweep, {changed_functions_, {"acquire"}}, sweep_time_);
     PatchStrategy::Options options;
     options.cases = {&case_};
     options.args_to_try_case = {"try", "--cases"};
@@ -65,6 +71,7 @@ class PatchSweeperTest : public StrategyTest {
     const fs::path file = sweep_trial_file(run_dir_, run_.seed + trial.repetition);
     nlohmann::json data = parse_json(read_file(file));
     CaseResult result = data.contains("batch") ? passed() : recording_;
+    trials_.push_back((data.contains("batch") ? "run " : "record ") + trial.test);
     if (!data.contains("batch") && trial.kernel == "0" && failed_base_recordings_-- > 0)
       return kernel_warning();
     if (!data.contains("batch"))
@@ -93,6 +100,9 @@ class PatchSweeperTest : public StrategyTest {
 
   const RegisteredCase case_ = fake_case("Mount");
   RegisteredCase scenario_ = fake_case("Patched");
+  RegisteredCase later_scenario_ = fake_case("Later");
+  bool has_later_scenario_ = false;
+  std::vector<std::string> changed_functions_{"lookup"}, trials_;
   CaseResult recording_ = passed();
   int failed_base_recordings_ = 0;
   Duration sweep_time_ = 1h;
@@ -170,6 +180,25 @@ TEST_F(PatchSweeperTest, TimeCountsFromTheFirstBatch) {
   sweep_time_ = Duration::zero();
   EXPECT_EQ(try_patch({}, {}), 0);
   EXPECT_THAT(points_by_kernel_["1"], ElementsAre("first", "second"));
+}
+
+TEST_F(PatchSweeperTest, LaterScenarioFollowsThePointsOfTheOthers) {
+  has_later_scenario_ = true;
+  EXPECT_EQ(try_patch({}, {}), 0);
+  EXPECT_THAT(trials_, ElementsAre("record Sweep.Patched", "run Sweep.Patched", "run Sweep.Patched",
+                                   "record Sweep.Later", "run Sweep.Later", "run Sweep.Later"));
+  sweep_time_ = Duration::zero();
+  trials_.clear();
+  EXPECT_EQ(try_patch({}, {}), 0);
+  EXPECT_THAT(trials_, ElementsAre("record Sweep.Patched", "run Sweep.Patched", "record Sweep.Later"));
+}
+
+TEST_F(PatchSweeperTest, LaterScenarioIsRecordedAtOnceIfAChangedFunctionHasNoPark) {
+  has_later_scenario_ = true;
+  changed_functions_.emplace_back("purge");
+  sweep_time_ = Duration::zero();
+  EXPECT_EQ(try_patch({}, {}), 0);
+  EXPECT_THAT(trials_, ElementsAre("record Sweep.Patched", "record Sweep.Later", testing::StartsWith("run")));
 }
 
 TEST_F(PatchSweeperTest, SimilarParksHaveTheCalleeOrTheFunctionAndEachPlaceOnce) {

@@ -130,6 +130,22 @@ std::vector<std::string> reproducers_among(std::vector<std::string> cases, const
   return cases;
 }
 
+std::set<std::string> cases_before_sweep(const std::vector<std::string>& paths,
+                                         const std::vector<std::string>& cases,
+                                         const std::vector<std::string>& regression_cases) {
+  // Most bugs of the locking code are races, and a gross one fails the first recording too.
+  const auto is_other_cluster_code = [](const std::string& path) {
+    return is_cluster_code(path) && race_variants_for_changed_files({path}).empty();
+  };
+  std::set<std::string> out;
+  if (std::ranges::none_of(paths, is_other_cluster_code)) return out;
+  for (const std::string& name : cases)
+    if (is_smoke_case(name) ||
+        (std::ranges::contains(regression_cases, name) && !name.starts_with(std::string(kRacesSuite) + ".")))
+      out.insert(name);
+  return out;
+}
+
 CasesToTry cases_to_try(const TryCaseRequest& request, const RunOptions& run,
                         const std::vector<std::string>& paths, const StopFd& stop) {
   const CaseChoice& choice = request.choice;
@@ -143,14 +159,13 @@ CasesToTry cases_to_try(const TryCaseRequest& request, const RunOptions& run,
   if (by_paths && std::ranges::any_of(paths, is_cluster_code)) {
     const std::vector<std::string> added = regression_cases_for_changed_files(paths);
     add_missing_names(names, added);
-    out.first_cases = {added.begin(), added.end()};
-    for (const std::string& name : names)
-      if (is_smoke_case(name)) out.first_cases.insert(name);
+    out.first_cases = cases_before_sweep(paths, names, added);
   }
   // These may fail on both kernels, which takes minutes to confirm and shows no regression.
   const KernelBugs bugs = bugs_of_kernel(base, run.repository, run.known_bugs);
   const std::vector<std::string> failing_reproducers = reproducers_among(names, bugs.possible);
-  for (const std::string& name : failing_reproducers) out.first_cases.erase(name);
+  if (out.first_cases)
+    for (const std::string& name : failing_reproducers) out.first_cases->erase(name);
   std::vector<std::string> with_fixes;
   if (request.wants_fixes && !has_patches(base)) {
     std::ranges::copy_if(names, std::back_inserter(with_fixes), [&](const std::string& name) {
@@ -180,6 +195,12 @@ CasesToTry cases_to_try(const TryCaseRequest& request, const RunOptions& run,
     out.scenarios =
         register_scenarios_with_parks(run, scenarios_to_sweep(request, paths), out.left_out, stop);
     if (out.scenarios.empty() && !out.left_out.empty()) out.sweep_omission = out.left_out.begin()->first;
+    // The others mostly repeat the code paths of the busy scenarios, and each recording costs as much as two
+    // parks.
+    for (const CaseSpec& scenario : out.scenarios)
+      if (!request.has_named_cases &&
+          (!scenario.name.starts_with(kBusyScenarioPrefix) || effective_stack(scenario) == "o2cb-user"))
+        out.later_scenarios.insert(scenario.name);
   }
   // Registering a case invalidates pointers to the others, so these come last.
   for (const std::string& name : prepare_runnable_cases(names, run, out.left_out, stop))

@@ -18,6 +18,12 @@ struct TryCaseRequest {
 /// Returns those of `cases` that exist only to reproduce one of `bugs`.
 std::vector<std::string> reproducers_among(std::vector<std::string> cases, const std::vector<Bug>& bugs);
 
+/// Returns those of `cases` that run before the sweep of a change to the cluster code in `paths`.
+/// `regression_cases` are those of regression_cases_for_changed_files().
+std::set<std::string> cases_before_sweep(const std::vector<std::string>& paths,
+                                         const std::vector<std::string>& cases,
+                                         const std::vector<std::string>& regression_cases);
+
 /// `run.flavour` is the base, and `paths` are the changed files.
 CasesToTry cases_to_try(const TryCaseRequest& request, const RunOptions& run,
                         const std::vector<std::string>& paths, const StopFd& stop);

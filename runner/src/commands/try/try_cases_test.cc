@@ -13,4 +13,13 @@ TEST(TryCases, OrdinaryCaseThatABugNamesIsNoReproducer) {
               testing::ElementsAre("Bug.InBase"));
 }
 
+TEST(TryCases, OnlyAChangeOfTheLockingCodeStartsWithTheSweep) {
+  const std::vector<std::string> added{"Bug.Fixed", "Races.Sleeps"},
+      cases{"Other.Case", "Bug.Fixed", "Races.Sleeps"};
+  EXPECT_EQ(cases_before_sweep({"fs/dlm/lock.c", "include/linux/dlm.h"}, cases, added),
+            std::set<std::string>());
+  EXPECT_EQ(cases_before_sweep({"fs/dlm/lock.c", "fs/gfs2/file.c"}, cases, added),
+            std::set<std::string>{"Bug.Fixed"});
+}
+
 }  // namespace o2lab::try_cases_test

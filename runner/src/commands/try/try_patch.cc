@@ -17,6 +17,7 @@
 #include "bugs/kernel_bugs.h"
 #include "campaign/fuzz_trials.h"
 #include "caseapi/case_stacks.h"
+#include "commands/try/call_distances.h"
 #include "commands/try/patch_fuzzer.h"
 #include "commands/try/patch_sweeper.h"
 #include "commands/try/posting_kernels.h"
@@ -148,6 +149,7 @@ SweepStrategy::Options sweep_options_for(const RunOptions& run, const CasesToTry
                                          const std::string& kernel) {
   SweepStrategy::Options out{
       .scenarios = chosen.scenarios, .kernel = load_kernel(run.repository, kernel), .out = stderr};
+  out.later_scenarios = chosen.later_scenarios;
   KnownBugPolicy policy = run.known_bugs;
   policy.reference = load_kernel(run.repository, run.flavour);
   out.known.excuse_known_bugs([&run, policy](const std::string& flavour) {
@@ -255,10 +257,12 @@ PatchTestResult try_patch(const TrySetup& setup, const std::vector<std::string>&
                                      load_kernel(run.repository, settings.kernel), options.trials);
   }
   std::optional<PatchSweeper> sweeper;
-  if (!chosen.scenarios.empty())
-    options.sweeper =
-        &sweeper.emplace(run, sweep_options_for(run, chosen, builds.kernel(options.trials.patches)),
-                         builds.changed_functions(options.trials.patches), setup.sweep_time);
+  if (!chosen.scenarios.empty()) {
+    const ChangedFunctions functions = builds.changed_functions(options.trials.patches);
+    SweepStrategy::Options sweep = sweep_options_for(run, chosen, builds.kernel(options.trials.patches));
+    sweep.distances = distances_from_change(sweep.kernel.dir / "modules", functions, builds.lines());
+    options.sweeper = &sweeper.emplace(run, sweep, functions, setup.sweep_time);
+  }
   options.first_cases = chosen.first_cases;
   options.lockdep = plan_lockdep(chosen, base, builds);
   options.lockdep.is_required = setup.requires_lockdep;

@@ -13,9 +13,10 @@ namespace o2lab {
 
 struct CasesToTry {
   std::vector<const RegisteredCase*> cases;
-  std::set<std::string> first_cases;  ///< see PatchStrategy::Options
+  std::optional<std::set<std::string>> first_cases;  ///< see PatchStrategy::Options
   std::vector<const RegisteredCase*> lockdep_cases, cases_with_fixes;
   std::vector<CaseSpec> scenarios;
+  std::set<std::string> later_scenarios;   ///< see SweepStrategy::Options
   std::string sweep_omission;              ///< why the base can park in none of the scenarios for the change
   std::map<std::string, size_t> left_out;  ///< the number of cases that the base kernel cannot run, by reason
   size_t further = 0;  ///< the number of relevant cases that only --selection all would run
