@@ -166,7 +166,7 @@ LAB_CASE(
   Node& node = lab.node(1);
   node.sh(fmt::format("({})", kWork));
   const std::string function = lab.topology().file_system == "gfs2" ? "gfs2_create_inode" : "ocfs2_mknod";
-  start_recording_places(node, {function});
+  start_recording_places({&node}, {function});
   node.sh(fmt::format("({})", kWork));
   const std::vector<PlaceVisits> recorded = finish_recording_places(node);
   using Moment = KernelPlace::Moment;
@@ -194,7 +194,7 @@ LAB_CASE(Trigger, ParkedHeartbeatMayFenceItsNode, Nodes(2), OnStack("o2cb"), Nig
          NeedsModules("o2sleep"),
          Guards("a node whose heartbeat thread is parked fences itself, which the case need not declare")) {
   Node& node = lab.node(2);
-  start_recording_places(node, {});
+  start_recording_places({&node}, {});
   lab.let_pass("record some heartbeats", 5s);
   const std::vector<PlaceVisits> recorded = finish_recording_places(node);
   const auto visits = std::ranges::find(recorded, "o2hb", &PlaceVisits::task);

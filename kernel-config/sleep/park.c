@@ -9,11 +9,12 @@
  *   park PLACE NTH TASK VIA	park the NTH matching task; "*" matches any
  *   release			end the park or the recording
  *
- * Reading the file gives a line "PLACE TASK VIA COUNT FIRST" for each place.
+ * Reading the file gives a line "PLACE TASK VIA COUNT FIRST BURST" for each place.
  * TASK is the name of the task without its suffix. VIA is the nearest caller in
  * another cluster module, or "-". It separates the many uses of the code that
  * sends a message. FIRST is the time of the first visit, in milliseconds since
- * the start of the recording.
+ * the start of the recording. BURST counts the visits before the first pause of
+ * a second.
  */
 #define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
 
@@ -29,6 +30,7 @@
 #include "o2sleep.h"
 
 #define VISIT_BITS	13
+#define BURST_PAUSE_MS	1000
 #define MAX_FRAMES	16
 #define NAME_SIZE	128
 #define NAME_FORMAT	"%127s"
@@ -46,7 +48,7 @@ struct visit {
 	void *call, *via;
 	char task[TASK_COMM_LEN];
 	enum moment moment;
-	unsigned int count, first_ms;
+	unsigned int count, first_ms, burst, burst_end_ms;
 };
 
 /* Protects the recording and the park. Only the visits that these concern take it. */
@@ -94,6 +96,7 @@ static unsigned int describe_visit(struct visit *visit, unsigned long *frames)
 static void record_visit(const struct visit *visit)
 {
 	unsigned int at = hash_long((unsigned long)visit->call ^ (unsigned long)visit->via << 16, VISIT_BITS);
+	unsigned int now = jiffies_to_msecs(jiffies - recording_start);
 
 	while (visits[at].call && memcmp(&visits[at], visit, offsetof(struct visit, count)))
 		at = (at + 1) % ARRAY_SIZE(visits);
@@ -103,7 +106,11 @@ static void record_visit(const struct visit *visit)
 			return;
 		visit_count++;
 		visits[at] = *visit;
-		visits[at].first_ms = jiffies_to_msecs(jiffies - recording_start);
+		visits[at].first_ms = now;
+	}
+	if (!visits[at].count || now - visits[at].burst_end_ms < BURST_PAUSE_MS) {
+		visits[at].burst++;
+		visits[at].burst_end_ms = now;
 	}
 	visits[at].count++;
 }
@@ -279,7 +286,8 @@ static int control_show(struct seq_file *file, void *unused)
 		seq_printf(file, "%s:%s:%s:%u %s ", function, moment_names[visit->moment], callee, ordinal, visit->task);
 		if (visit->via)
 			o2sleep_name_address(visit->via, function);
-		seq_printf(file, "%s %u %u\n", visit->via ? function : "-", visit->count, visit->first_ms);
+		seq_printf(file, "%s %u %u %u\n", visit->via ? function : "-", visit->count, visit->first_ms,
+			   visit->burst);
 	}
 	mutex_unlock(&o2sleep_mutex);
 	return 0;

@@ -60,10 +60,14 @@ std::optional<std::string> parked_task_in(const std::string& text) {
   return module.replace_all(text.substr(at + kPrefix.size()), "");
 }
 
-void start_recording_places(Node& node, const std::vector<std::string>& functions) {
-  node.sh(fmt::format("for f in {}; do echo calls $f 2>&- >/proc/o2park; done; echo record >/proc/o2park",
-                      shell_line(functions)),
+void start_recording_places(const std::vector<Node*>& nodes, const std::vector<std::string>& functions) {
+  if (!functions.empty())
+    on_each(nodes, [&](Node& node) {
+      node.sh(
+          fmt::format("for f in {}; do echo calls $f 2>&- >/proc/o2park || :; done", shell_line(functions)),
           kParkCommandLimit + functions.size() * 1s);
+    });
+  on_each(nodes, [](Node& node) { node.sh("echo record >/proc/o2park", kParkCommandLimit); });
 }
 
 std::vector<PlaceVisits> finish_recording_places(Node& node) {

@@ -15,8 +15,9 @@ void release_park(Node& node);
 /// Returns "TASK in FUNCTION < CALLER …" if this line of a console reports that a task is now parked.
 std::optional<std::string> parked_task_in(const std::string& text);
 
-/// Starts to count the unlocks, and the other calls in those of `functions` that the kernel has.
-void start_recording_places(Node& node, const std::vector<std::string>& functions);
+/// Starts to count the unlocks, and the other calls in those of `functions` that the kernel has. The nodes
+/// start together, so that their times can be compared.
+void start_recording_places(const std::vector<Node*>& nodes, const std::vector<std::string>& functions);
 std::vector<PlaceVisits> finish_recording_places(Node& node);
 
 }  // namespace o2lab

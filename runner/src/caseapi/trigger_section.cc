@@ -24,7 +24,7 @@ void TriggerEngine::begin_section() {
     fail(ErrorKind::input, "a case can mark only one section for the sweep");
   const std::optional<std::vector<std::string>> functions = recorded_functions_;
   lock.unlock();
-  if (functions) on_each(lab_.survivors(), [&](Node& node) { start_recording_places(node, *functions); });
+  if (functions) start_recording_places(lab_.survivors(), *functions);
   for (const size_t index : section_entries(
            [](const Entry& entry) { return entry.fault.trigger.is_place() && !entry.is_released; }))
     start_park(index);

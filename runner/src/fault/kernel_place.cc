@@ -47,7 +47,7 @@ std::vector<PlaceVisits> parse_place_visits(const std::string& text, int node) {
     std::string place_text;
     PlaceVisits one{node};
     if (!(words >> place_text >> one.task >> one.via >> one.count)) continue;
-    words >> one.first_visit_ms;  // the module in a bundle of an earlier release omits it
+    words >> one.first_visit_ms >> one.burst;  // the module in a bundle of an earlier release omits them
     const std::optional<KernelPlace> place = KernelPlace::parse(place_text);
     if (!place || !is_kernel_name(one.task) || (one.via != "-" && !is_kernel_name(one.via))) continue;
     one.place = *place;
@@ -60,6 +60,7 @@ std::vector<PlaceVisits> parse_place_visits(const std::string& text, int node) {
       out.push_back(std::move(one));
     } else {
       same->count += one.count;
+      if (one.first_visit_ms < same->first_visit_ms) same->burst = one.burst;
       same->first_visit_ms = std::min(same->first_visit_ms, one.first_visit_ms);
     }
   }

@@ -30,6 +30,7 @@ struct PlaceVisits {
   std::string via = {};  ///< the nearest caller in another cluster module, or "-"
   int count = 0;
   int first_visit_ms = 0;  ///< since the start of the recording
+  int burst = 1;           ///< the number of visits before the first pause
 };
 
 /// Parses /proc/o2park. Omits the tasks whose names a trigger cannot state.

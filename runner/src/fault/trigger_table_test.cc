@@ -88,12 +88,13 @@ TEST(ArmedFault, PrintsTheCommandThatArmsIt) {
 
 TEST(KernelPlace, MergesTheCallsInOneCallerAndOmitsWhatATriggerCannotState) {
   const std::vector<PlaceVisits> visits = parse_place_visits(
-      "f.isra.0:after:up_read:2 cat g 3 80\nf.isra.0:after:up_read:2 cat g 4 50\nf:before:kfree:1 it's - 1\nf:within:kfree:1 cat - 1\n",
+      "f.isra.0:after:up_read:2 cat g 3 80\nf.isra.0:after:up_read:2 cat g 4 50 2\nf:before:kfree:1 it's - 1\nf:within:kfree:1 cat - 1\n",
       2);
   ASSERT_EQ(visits.size(), 1U);
   EXPECT_EQ(visits[0].place.text(), "f.isra.0:after:up_read:2");
   EXPECT_EQ(visits[0].count, 7);
   EXPECT_EQ(visits[0].first_visit_ms, 50);
+  EXPECT_EQ(visits[0].burst, 2);
 }
 
 TEST_F(TriggerTableTest, RefusesImpossibleFaults) {

@@ -45,15 +45,18 @@ SweepPoint park_point(const PlaceVisits& visits, const KernelPlace& place, int o
           .visits = visits.count};
 }
 
-/// Ranks the points of each place by the time at which their task first came, because an early park meets all
-/// later events. The last visit of a task follows its first: that is usually the operation for which the task
-/// was started, whereas the others only look up its files.
-void rank_by_first_visit(std::vector<SweepPoint>& points, const std::vector<int>& first_visits_ms) {
-  std::multimap<std::pair<bool, int>, SweepPoint*> sorted;
-  for (auto&& [point, first_visit_ms] : std::views::zip(points, first_visits_ms)) {
-    const int occurrence = point.trigger.occurrence;
-    sorted.emplace(std::pair(occurrence != 1 && occurrence != point.visits, first_visit_ms), &point);
-  }
+/// Orders the parks of one place; the lowest comes first. An early park meets all later events, so the task
+/// that came first is parked first. The end of its first burst is usually the operation for which it was
+/// started, whereas the visits before that only look up its files.
+using VisitOrder = std::pair<int, int>;
+VisitOrder order_of(const PlaceVisits& visits, int occurrence) {
+  const int round = occurrence == visits.burst ? 0 : occurrence == 1 || occurrence == visits.count ? 1 : 2;
+  return {round, visits.first_visit_ms};
+}
+
+void rank_by_visits(std::vector<SweepPoint>& points, const std::vector<VisitOrder>& orders) {
+  std::multimap<VisitOrder, SweepPoint*> sorted;
+  for (auto&& [point, order] : std::views::zip(points, orders)) sorted.emplace(order, &point);
   std::map<std::string, int> turns;
   for (SweepPoint* point : sorted | std::views::values) point->rank = turns[point->trigger.kind]++;
 }
@@ -65,7 +68,7 @@ std::vector<SweepPoint> derive_park_points(const std::vector<PlaceVisits>& place
   constexpr int kMaxVisitsForLaterPoints = 8;
   const bool keeps_more = rules.is_exhaustive || !rules.functions.empty();
   std::vector<SweepPoint> out;
-  std::vector<int> first_visits_ms;  // of each point
+  std::vector<VisitOrder> orders;  // of each point
   std::set<std::tuple<std::string, std::string, std::string, bool>> covered;
   for (const PlaceVisits& visits : places) {
     if (!is_in_functions(visits.place, rules.functions)) continue;
@@ -77,6 +80,7 @@ std::vector<SweepPoint> derive_park_points(const std::vector<PlaceVisits>& place
       moments.emplace_back(visits.place).moment = KernelPlace::Moment::on_return;
     std::set<int> later{visits.count};
     if (keeps_more) later.insert({2, (visits.count + 1) / 2});
+    if (!rules.functions.empty()) later.insert(visits.burst);
     for (const KernelPlace& place : moments) {
       out.push_back(park_point(visits, place, 1, is_new ? kFirstVisit : kOtherNode, rules));
       for (const int occurrence : later)
@@ -84,9 +88,10 @@ std::vector<SweepPoint> derive_park_points(const std::vector<PlaceVisits>& place
             (keeps_more || visits.count <= kMaxVisitsForLaterPoints))
           out.push_back(park_point(visits, place, occurrence, kLaterVisit, rules));
     }
-    first_visits_ms.resize(out.size(), visits.first_visit_ms);
+    while (orders.size() < out.size())
+      orders.push_back(order_of(visits, out[orders.size()].trigger.occurrence));
   }
-  if (!rules.functions.empty()) rank_by_first_visit(out, first_visits_ms);
+  if (!rules.functions.empty()) rank_by_visits(out, orders);
   return out;
 }
 

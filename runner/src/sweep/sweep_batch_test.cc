@@ -86,6 +86,7 @@ TEST(PointOrder, ChangedPlacesMeetADeathFirstWithTheEarliestTask) {
   std::vector<PlaceVisits> places{visits("f:after:up_read:1", 4), visits("f:after:up_read:1", 4, 2)};
   places[0].first_visit_ms = 900;
   places[1].first_visit_ms = 100;
+  places[1].burst = 3;
   std::vector<SweepPoint> points;
   for (const char* scenario : {"Lock", "BusyMount", "BusyPurge", "BusyDeath"})
     for (SweepPoint point : derive_park_points(places, {.functions = {"f"}})) {
@@ -97,8 +98,9 @@ TEST(PointOrder, ChangedPlacesMeetADeathFirstWithTheEarliestTask) {
   Names order;
   for (const SweepPoint& point : std::span(points).first(8))
     order.push_back(point.scenario + point.name.substr(point.name.find("-node")));
-  EXPECT_EQ(order, (Names{"BusyDeath-node2", "BusyPurge-node2", "BusyDeath-node2-nth4", "BusyMount-node2",
-                          "BusyDeath-node1", "BusyPurge-node2-nth4", "BusyDeath-node1-nth4", "Lock-node2"}));
+  EXPECT_EQ(order,
+            (Names{"BusyDeath-node2-nth3", "BusyPurge-node2-nth3", "BusyDeath-node1", "BusyMount-node2-nth3",
+                   "BusyDeath-node2", "BusyPurge-node1", "BusyDeath-node2-nth4", "Lock-node2-nth3"}));
 }
 
 TEST(PointOrder, PlacesNearTheChangeGetMoreParks) {
