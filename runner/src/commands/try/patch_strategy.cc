@@ -108,12 +108,14 @@ bool PatchStrategy::can_continue(const WorkerPool& pool) const {
 
 void PatchStrategy::run(WorkerPool& pool) {
   pool.run(*this);
-  if (options_.lockdep.is_cached) run_under_lockdep(pool);
+  const bool starts_with_sweep = options_.first_cases && options_.first_cases->empty();
+  const bool is_lockdep_early = options_.lockdep.is_cached && !starts_with_sweep;
+  if (is_lockdep_early) run_under_lockdep(pool);
   run_sweep(pool);
   trials_.release_held_cases();
   pool.run(*this);
   run_with_fixes(pool);
-  if (!options_.lockdep.is_cached) run_under_lockdep(pool);
+  if (!is_lockdep_early) run_under_lockdep(pool);
   if (options_.fuzzer == nullptr || !can_continue(pool)) return;
   options_.fuzzer->run(pool);
   answer_.fuzzing = options_.fuzzer->findings();

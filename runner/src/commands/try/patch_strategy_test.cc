@@ -108,6 +108,13 @@ TEST_F(PatchStrategyTest, LockdepComesLastUnlessItsKernelIsCached) {
   }
 }
 
+TEST_F(PatchStrategyTest, CachedLockdepComesLastIfNoCasePrecedesTheSweep) {
+  plan_lockdep(true);
+  options_.first_cases->clear();
+  EXPECT_EQ(try_patches(1, all_pass), 0);
+  EXPECT_TRUE(is_last_trial_under_lockdep());
+}
+
 TEST_F(PatchStrategyTest, ReportOfLockdepCountsOnlyIfTheBaseLacksIt) {
   plan_lockdep(false);
   options_.args_to_try_case = {"try", "--cases"};

@@ -46,7 +46,7 @@ PatchSweeper::PatchSweeper(const RunOptions& run, const Options& options, Change
       kernel_(options.kernel.flavour),
       scenario_count_(options.scenarios.size()),
       functions_(std::move(functions)),
-      time_(time) {}
+      time_left_(time) {}
 
 fs::path PatchSweeper::file_of(const Trial& trial) const {
   return sweep_trial_file(trial_dir_, seed_ + trial.repetition);
@@ -55,7 +55,7 @@ fs::path PatchSweeper::file_of(const Trial& trial) const {
 void PatchSweeper::run_with(WorkerPool& pool, const Comparisons& comparisons) {
   if (functions_.changed.empty()) return;
   fmt::print(stderr, "o2lab: recording the scenarios, and then sweeping {} for about {}\n",
-             functions_.description(), human(time_));
+             functions_.description(), human(time_left_));
   trial_dir_ = pool.run_dir();
   workers_ = &pool;
   comparisons_ = &comparisons;
@@ -79,7 +79,10 @@ std::optional<Trial> PatchSweeper::next_trial(const Trial* last) {
   if (end_ && HostClock::now() >= *end_ && !is_recording_next()) return std::nullopt;
   std::optional<Trial> trial = SweepStrategy::next_trial(last);
   if (!trial) return std::nullopt;
-  if (!end_ && !trial->as.empty()) end_ = HostClock::now() + time_;
+  if (const HostClock::time_point now = HostClock::now(); !trial->as.empty())
+    end_ = end_.value_or(now + time_left_);
+  else if (end_ && now < *end_)
+    time_left_ = *std::exchange(end_, std::nullopt) - now;
   trial->kernel = kernel_;
   trial->side = kSideOfSweep;
   return trial;

@@ -19,8 +19,7 @@ class PatchSweeper : public SweepStrategy {
     std::function<bool()> ends_sweep;
   };
 
-  /// `options.kernel` is the patched kernel. The points start within `time`, which follows the first
-  /// recordings.
+  /// `options.kernel` is the patched kernel. The points start within `time`, for which no recording counts.
   PatchSweeper(const RunOptions& run, const Options& options, ChangedFunctions functions, Duration time);
 
   void run_with(WorkerPool& pool, const Comparisons& comparisons);
@@ -56,7 +55,7 @@ class PatchSweeper : public SweepStrategy {
   const std::string kernel_;
   const size_t scenario_count_;
   const ChangedFunctions functions_;
-  const Duration time_;
+  Duration time_left_;  ///< while `end_` is empty, which it is during recordings
   std::optional<HostClock::time_point> end_;
   const WorkerPool* workers_ = nullptr;
   const Comparisons* comparisons_ = nullptr;

@@ -223,7 +223,7 @@ int try_command(Args& args) {
       "After the cases, fuzz the patched kernel for this long, such as 10m. A finding that the baseline does not have is a regression");
   add_duration_option(
       args, "--sweep", options.sweep_time,
-      "Park tasks in the changed functions and their callers for this long, after the first recordings; a running batch of points is finished. 0s omits the sweep. Default: 20m, or 0s with --cases");
+      "Park tasks in the changed functions and their callers for this long, plus the recordings of the scenarios; a running batch of points is finished. 0s omits the sweep. Default: 20m, or 0s with --cases");
   const Args::Option lockdep =
       args.add_flag("--lockdep", options.lockdep, "Run the cases of --cases under lockdep too");
   args.add_flag("--no-lockdep", options.no_lockdep,
