@@ -37,14 +37,14 @@ bool arm_park(Node& node, const FaultTrigger& trigger) {
   return true;
 }
 
-void release_park(Node& node) {
+void release_park(Node& node, bool may_reconnect) {
   constexpr const char* kRelease = "echo release >/proc/o2park";
   try {
     try {
       node.sh(kRelease, 2s);
     } catch (const Error& error) {
       // The case may occupy the node's connection with a command that waits for the parked task.
-      if (error.kind() != ErrorKind::timeout) throw;
+      if (error.kind() != ErrorKind::timeout || !may_reconnect) throw;
       node.start(kRelease)->wait(Deadline::in(kParkCommandLimit)).check();
     }
   } catch (const Error&) {

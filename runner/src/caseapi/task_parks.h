@@ -11,7 +11,7 @@ bool can_park_tasks(const Lab& lab);
 /// Returns false if the node's kernel has no such place.
 bool arm_park(Node& node, const FaultTrigger& trigger);
 /// Also disarms the park. Does nothing if the node dies meanwhile.
-void release_park(Node& node);
+void release_park(Node& node, bool may_reconnect);
 /// Returns "TASK in FUNCTION < CALLER …" if this line of a console reports that a task is now parked.
 std::optional<std::string> parked_task_in(const std::string& text);
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "caseapi/trigger_engine.h"
 
+#include <algorithm>
 #include <csignal>
 
 #include "base/text/count_text.h"
@@ -16,6 +17,14 @@
 namespace o2lab {
 
 namespace {
+
+bool has_crashed(const CaseRecord& record, int node) {
+  CaseResult result;
+  record.copy_to(result);
+  return std::ranges::any_of(result.kernel_reports, [&](const CaseKernelReport& one) {
+    return one.node == node && (one.kind == "oops" || one.kind == "bug" || one.kind.ends_with("_lockup"));
+  });
+}
 
 /// How long the sender of a held message can go on before the requests of its rivals arrive.
 constexpr Duration kRivalsDelay = 5s;
@@ -242,7 +251,9 @@ void TriggerEngine::release_entry(size_t index) {
   if (Node* node = park ? &lab_.node(entry.fault.trigger.sender) : nullptr;
       node != nullptr && node->running() && node->incarnation() == park.mapped()) {
     try {
-      release_park(*node);
+      // A node that has locked up keeps the lab clock from jumping, and a new connection would then wait for
+      // twenty minutes.
+      release_park(*node, !has_crashed(lab_.record(), node->number()));
     } catch (const Error& error) {
       notice_interrupt(lab_.record());
       // The task may still wait, so whatever hangs from now on says nothing about the kernel.
