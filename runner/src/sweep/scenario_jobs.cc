@@ -20,8 +20,9 @@ void ScenarioCluster::wait_for_progress(const std::function<bool()>& is_done) {
     return PredicateResult{is_done() || jobs_.first_failure() || end.passed(), ""};
   });
   if (const std::optional<NodeJobs::Job> failed = jobs_.first_failure())
-    end_with(failed->error.empty() ? "cannot " + failed->step : failed->error,
-             fmt::format("node{}: {}: exit {}", failed->node, failed->step, failed->status));
+    end_with(
+        failed->error.empty() ? fmt::format("the command \"{}\" has failed", failed->step) : failed->error,
+        fmt::format("node{}: {}: exit {}", failed->node, failed->step, failed->status));
   if (is_done()) return;
   std::vector<std::string> hung;
   for (const NodeJobs::Job& job : jobs_.pending())
