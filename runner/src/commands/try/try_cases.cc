@@ -130,6 +130,18 @@ std::vector<std::string> reproducers_among(std::vector<std::string> cases, const
   return cases;
 }
 
+std::set<std::string> redundant_scenarios_among(const std::vector<CaseSpec>& scenarios) {
+  const bool has_ocfs2_on_dlm = std::ranges::any_of(scenarios, [](const CaseSpec& one) {
+    return effective_stack(one) == "dlm" && one.file_system != "gfs2";
+  });
+  std::set<std::string> out;
+  for (const CaseSpec& one : scenarios)
+    if (!one.name.starts_with(kBusyScenarioPrefix) || effective_stack(one) == "o2cb-user" ||
+        (has_ocfs2_on_dlm && one.file_system == "gfs2"))
+      out.insert(one.name);
+  return out;
+}
+
 std::set<std::string> cases_before_sweep(const std::vector<std::string>& paths,
                                          const std::vector<std::string>& cases,
                                          const std::vector<std::string>& regression_cases) {
@@ -195,12 +207,7 @@ CasesToTry cases_to_try(const TryCaseRequest& request, const RunOptions& run,
     out.scenarios =
         register_scenarios_with_parks(run, scenarios_to_sweep(request, paths), out.left_out, stop);
     if (out.scenarios.empty() && !out.left_out.empty()) out.sweep_omission = out.left_out.begin()->first;
-    // The others mostly repeat the code paths of the busy scenarios, and each recording costs as much as two
-    // parks.
-    for (const CaseSpec& scenario : out.scenarios)
-      if (!request.has_named_cases &&
-          (!scenario.name.starts_with(kBusyScenarioPrefix) || effective_stack(scenario) == "o2cb-user"))
-        out.later_scenarios.insert(scenario.name);
+    if (!request.has_named_cases) out.later_scenarios = redundant_scenarios_among(out.scenarios);
   }
   // Registering a case invalidates pointers to the others, so these come last.
   for (const std::string& name : prepare_runnable_cases(names, run, out.left_out, stop))

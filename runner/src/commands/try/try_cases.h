@@ -18,6 +18,9 @@ struct TryCaseRequest {
 /// Returns those of `cases` that exist only to reproduce one of `bugs`.
 std::vector<std::string> reproducers_among(std::vector<std::string> cases, const std::vector<Bug>& bugs);
 
+/// Returns the names of the scenarios that mostly repeat the code paths of the others.
+std::set<std::string> redundant_scenarios_among(const std::vector<CaseSpec>& scenarios);
+
 /// Returns those of `cases` that run before the sweep of a change to the cluster code in `paths`.
 /// `regression_cases` are those of regression_cases_for_changed_files().
 std::set<std::string> cases_before_sweep(const std::vector<std::string>& paths,

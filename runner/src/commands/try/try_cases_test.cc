@@ -13,6 +13,20 @@ TEST(TryCases, OrdinaryCaseThatABugNamesIsNoReproducer) {
               testing::ElementsAre("Bug.InBase"));
 }
 
+TEST(TryCases, ScenariosOfGfs2AreRedundantOnlyBesideThoseOfOcfs2) {
+  const auto on_dlm = [](const char* name, const char* file_system) {
+    CaseSpec out;
+    out.name = name;
+    out.stack = "dlm";
+    out.file_system = file_system;
+    return out;
+  };
+  std::vector<CaseSpec> scenarios{on_dlm("BusyGfs2", "gfs2"), on_dlm("MountGfs2", "gfs2")};
+  EXPECT_EQ(redundant_scenarios_among(scenarios), std::set<std::string>{"MountGfs2"});
+  scenarios.push_back(on_dlm("BusyDlm", "ocfs2"));
+  EXPECT_EQ(redundant_scenarios_among(scenarios), (std::set<std::string>{"BusyGfs2", "MountGfs2"}));
+}
+
 TEST(TryCases, OnlyAChangeOfTheLockingCodeStartsWithTheSweep) {
   const std::vector<std::string> added{"Bug.Fixed", "Races.Sleeps"},
       cases{"Other.Case", "Bug.Fixed", "Races.Sleeps"};
