@@ -91,7 +91,12 @@ holder_in=${holder[1]}
 until read -r -t 10 word _ <&"$from_holder" && [ "$word" = locked ]; do :; done
 expect 1 'busy [0-9]+' "$o2work" lock "$work/lock" --try
 expect 1 'busy [0-9]+' "$o2work" lock "$work/lock" --timeout-ms 100
+# With --retry, the lock is requested again, and is granted once the holder has released it.
+exec {from_waiter}< <(exec "$o2work" lock "$work/lock" --timeout-ms 100 --retry {to_holder}>&- {holder_in}>&-)
+read_waiter() { read -r -t 10 word _ <&"$from_waiter" && echo "$word"; }
+for _ in 1 2; do expect 0 waiting read_waiter; done
 exec {to_holder}>&- {holder_in}>&-
+expect 0 locked read_waiter
 expect 0 'unlocked [0-9]+' "$o2work" lock "$work/lock" --timeout-ms 10000
 expect 0 'writes=[1-9][0-9]* longest_ms=[0-9]+ at=[0-9]+' "$o2work" stall "$work/f" --seconds 1 --interval-ms 10
 

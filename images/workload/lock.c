@@ -38,11 +38,13 @@ int run_lock_subcommand(int argc, char* argv[]) {
   int hold = 0;
   int try_only = 0;
   int posix = 0;
+  int retry = 0;
   int64_t timeout_ms = 0;
   const struct option_spec specs[] = {
       {"hold", NULL, 0, 0, &hold},
       {"try", NULL, 0, 0, &try_only},
       {"posix", NULL, 0, 0, &posix},
+      {"retry", NULL, 0, 0, &retry},
       {"timeout-ms", &timeout_ms, 1, 3600000, NULL},
   };
   const char* path = parse_options(argc, argv, specs, sizeof(specs) / sizeof(specs[0]));
@@ -54,7 +56,14 @@ int run_lock_subcommand(int argc, char* argv[]) {
   if (timeout_ms > 0) {
     arm_alarm(timeout_ms);
   }
-  if (take_lock(fd, posix, !try_only) != 0) {
+  const struct itimerval off = {0};
+  int result = take_lock(fd, posix, !try_only);
+  if (result != 0 && errno == EINTR && retry) {
+    setitimer(ITIMER_REAL, &off, NULL);
+    print_line("waiting %" PRId64, now_ns());
+    result = take_lock(fd, posix, 1);
+  }
+  if (result != 0) {
     if (errno == EWOULDBLOCK || errno == EACCES || errno == EINTR) {
       print_line("busy %" PRId64, now_ns());
       return EXIT_CHECK_FAILED;
@@ -62,7 +71,6 @@ int run_lock_subcommand(int argc, char* argv[]) {
     die_errno("lock");
   }
   print_line("locked %" PRId64, now_ns());
-  struct itimerval off = {0};
   setitimer(ITIMER_REAL, &off, NULL);
   if (hold) {
     wait_for_stdin_eof();

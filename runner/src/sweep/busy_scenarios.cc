@@ -77,6 +77,16 @@ void interrupt_waiters(ScenarioCluster& cluster, const std::string& kind, const 
       fmt::format("for i in 1 2; do o2work lock /mnt/work/{0}$i {1}; : >/run/{0}$i; done", kind, options));
 }
 
+/// dlm_controld knows a request only by its process and range, so a second one meets any remains of the
+/// first. Only dlm_controld 4.3 and later can cancel a request.
+void repeat_interrupted_posix_lock(ScenarioCluster& cluster) {
+  const size_t waiter =
+      cluster.start_waiter(2, "waiter", "o2work lock /mnt/work/again --posix --timeout-ms 500 --retry");
+  cluster.let_pass("let the signal interrupt the waiter", 2s);
+  cluster.check_still_waits(waiter, 2, 1);
+  cluster.start(1, "release", release_lock_command("again"));
+}
+
 }  // namespace
 
 void busy_mount_scenario(Lab& lab) {
@@ -180,11 +190,14 @@ void busy_signal_scenario(Lab& lab) {
                                         hold_lock_command(kind + "1", options) + "; " +
                                             hold_lock_command(kind + "2", options));
                            }
+                           if (!lab.has_o2cb())
+                             cluster.on({1}, "hold the lock", hold_lock_command("again", "--posix"));
                          },
                      .event =
                          [&](ScenarioCluster& cluster) {
                            for (const auto& [kind, options] : options_by_kind)
                              interrupt_waiters(cluster, kind, options);
+                           if (!lab.has_o2cb()) repeat_interrupted_posix_lock(cluster);
                          },
                      .focus = {"CONVERT*flock*", "UNLOCK*flock*", "PROXY_AST*flock*", "REQUEST*", "CONVERT",
                                "CONVERT-reply", "GRANT", "CANCEL*"},
