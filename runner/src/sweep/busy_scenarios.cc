@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The scenarios in which work on shared locks meets one event of a cluster's life. Undisturbed, the event
 // runs between two rounds of work. A hold or a park makes its step overlap with all later ones.
+#include "bugs/kernel_bugs.h"
+#include "caseapi/recovery_master.h"
 #include "judge/audits/rejoin_audit.h"
 #include "stack/o2cb_script.h"
 #include "sweep/scenarios.h"
@@ -122,6 +124,12 @@ void busy_death_scenario(Lab& lab) {
 
 void busy_shutdown_scenario(Lab& lab) {
   constexpr int kLeaver = 4;
+  // The leaver then gets the victim's locks before a replay can begin, and each run has the same messages.
+  const bool leads_recovery =
+      lab.has_disk_heartbeat() && recovery_master_error(lab, NodeRole(kLeaver)).empty();
+  if (leads_recovery) prepare_recovery_master(lab, NodeRole(kLeaver));
+  const bool dirties_bitmap =
+      lab.topology().file_system == "gfs2" || !avoid_known_bug(lab, "umount-before-replay");
   run_busy_scenario(
       lab, {.prepare =
                 [&](ScenarioCluster& cluster) {
@@ -130,9 +138,15 @@ void busy_shutdown_scenario(Lab& lab) {
                   cluster.on({kEventNode}, "allocate space", "fallocate -l 20M /mnt/big; sync /mnt/big");
                 },
             .event =
-                [](ScenarioCluster& cluster) {
+                [&](ScenarioCluster& cluster) {
+                  // Each lock that the victim has given up during the work has made it flush its journal. A
+                  // smaller file would fit into its reservation.
+                  if (dirties_bitmap)
+                    cluster.start(kEventNode, "allocate", "fallocate -l 64M /mnt/huge; sync /mnt/huge",
+                                  kInTurn);
                   cluster.cut_power(kEventNode);
                   cluster.start_unmount(kLeaver, true);
+                  if (leads_recovery) announce_death(lab, lab.triggers(), kEventNode, NodeRole(kLeaver));
                   cluster.announce_death(kEventNode);
                 },
             .event_node = kLeaver,
