@@ -10,6 +10,7 @@
 #include "caseapi/triggers.h"
 #include "caseapi/volume_commands.h"
 #include "sweep/scenarios.h"
+#include "sweep/sweep_points.h"
 
 namespace o2lab {
 
@@ -188,6 +189,18 @@ LAB_CASE(
     park.release();
     work->wait(Deadline::in(30s)).check();
   }
+}
+
+LAB_CASE(Trigger, RecordsAFunctionInWhichNoTaskCanWait, Nodes(2), OnStack("o2cb"), Nightly(),
+         NeedsModules("o2sleep"),
+         Guards("a function that runs under a spinlock is recorded, but gets no park")) {
+  const std::vector<std::string> functions{"__dlm_lookup_lockres_full"};
+  Node& node = lab.node(1);
+  start_recording_places({&node}, functions);
+  node.sh("echo a >/mnt/new");
+  const std::vector<PlaceVisits> recorded = finish_recording_places(node);
+  EXPECT_TRUE(reached_functions(recorded, functions).contains(functions[0]));
+  EXPECT_TRUE(derive_park_points(recorded, {.functions = functions}).empty());
 }
 
 LAB_CASE(Trigger, ParkedHeartbeatMayFenceItsNode, Nodes(2), OnStack("o2cb"), Nightly(),

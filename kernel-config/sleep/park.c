@@ -14,7 +14,8 @@
  * another cluster module, or "-". It separates the many uses of the code that
  * sends a message. FIRST is the time of the first visit, in milliseconds since
  * the start of the recording. BURST counts the visits before the first pause of
- * a second.
+ * a second. A call of "calls" that was made in atomic context has a line
+ * "PLACE - - 0".
  */
 #define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
 
@@ -57,6 +58,8 @@ static bool is_recording;
 static unsigned long recording_start;
 static struct visit visits[1 << VISIT_BITS];
 static unsigned int visit_count;
+/* The calls that were made in atomic context. Interrupts add to this set, so it has no lock. */
+static void *atomic_calls[1 << VISIT_BITS];
 
 static struct {
 	void *call;		/* NULL unless the park waits for its task */
@@ -113,6 +116,19 @@ static void record_visit(const struct visit *visit)
 		visits[at].burst_end_ms = now;
 	}
 	visits[at].count++;
+}
+
+static void record_atomic_call(void *call)
+{
+	unsigned int i, first = hash_ptr(call, VISIT_BITS);
+
+	for (i = 0; i < ARRAY_SIZE(atomic_calls); i++) {
+		void **slot = &atomic_calls[(first + i) % ARRAY_SIZE(atomic_calls)];
+		void *owner = READ_ONCE(*slot) ?: cmpxchg(slot, NULL, call);
+
+		if (!owner || owner == call)
+			return;
+	}
 }
 
 static bool matches_park(const struct visit *visit)
@@ -175,6 +191,8 @@ void *o2sleep_before_call(void **return_slot)
 	void *call = *return_slot;
 	int moment = visit_call(call, BEFORE_CALL);
 
+	if (READ_ONCE(is_recording) && !o2sleep_may_sleep())
+		record_atomic_call(call);
 	if (moment == BEFORE_CALL)
 		wait_for_release();
 	if (moment == ON_RETURN)
@@ -207,6 +225,7 @@ static int start_recording(void)
 		return error;
 	spin_lock(&lock);
 	memset(visits, 0, sizeof(visits));
+	memset(atomic_calls, 0, sizeof(atomic_calls));
 	visit_count = 0;
 	recording_start = jiffies;
 	is_recording = true;
@@ -275,6 +294,7 @@ static int control_show(struct seq_file *file, void *unused)
 {
 	static char function[KSYM_SYMBOL_LEN], callee[KSYM_SYMBOL_LEN];
 	const struct visit *visit;
+	void **call;
 
 	mutex_lock(&o2sleep_mutex);
 	o2sleep_find_targets();
@@ -288,6 +308,12 @@ static int control_show(struct seq_file *file, void *unused)
 			o2sleep_name_address(visit->via, function);
 		seq_printf(file, "%s %u %u %u\n", visit->via ? function : "-", visit->count, visit->first_ms,
 			   visit->burst);
+	}
+	for (call = atomic_calls; call < atomic_calls + ARRAY_SIZE(atomic_calls); call++) {
+		unsigned int ordinal = *call ? o2sleep_name_call(*call, function, callee) : 0;
+
+		if (ordinal)
+			seq_printf(file, "%s:%s:%s:%u - - 0\n", function, moment_names[BEFORE_CALL], callee, ordinal);
 	}
 	mutex_unlock(&o2sleep_mutex);
 	return 0;

@@ -41,6 +41,7 @@ std::string KernelPlace::text() const {
 }
 
 std::vector<PlaceVisits> parse_place_visits(const std::string& text, int node) {
+  const auto is_name_or_dash = [](const std::string& word) { return word == "-" || is_kernel_name(word); };
   std::vector<PlaceVisits> out;
   for (const std::string& line : split_lines(text)) {
     std::istringstream words(line);
@@ -49,7 +50,7 @@ std::vector<PlaceVisits> parse_place_visits(const std::string& text, int node) {
     if (!(words >> place_text >> one.task >> one.via >> one.count)) continue;
     words >> one.first_visit_ms >> one.burst;  // the module in a bundle of an earlier release omits them
     const std::optional<KernelPlace> place = KernelPlace::parse(place_text);
-    if (!place || !is_kernel_name(one.task) || (one.via != "-" && !is_kernel_name(one.via))) continue;
+    if (!place || !is_name_or_dash(one.task) || !is_name_or_dash(one.via)) continue;
     one.place = *place;
     // The module counts each call in the function `via` separately.
     const auto same = std::ranges::find_if(out, [&](const PlaceVisits& other) {

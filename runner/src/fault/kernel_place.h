@@ -27,8 +27,8 @@ struct PlaceVisits {
   int node = 0;
   KernelPlace place = {};
   std::string task = {};
-  std::string via = {};  ///< the nearest caller in another cluster module, or "-"
-  int count = 0;
+  std::string via = {};    ///< the nearest caller in another cluster module, or "-"
+  int count = 0;           ///< 0 for the visits in atomic context, which have the task "-"
   int first_visit_ms = 0;  ///< since the start of the recording
   int burst = 1;           ///< the number of visits before the first pause
 };

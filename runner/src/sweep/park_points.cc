@@ -13,9 +13,13 @@ namespace {
 
 enum ParkRank { kFirstVisit, kOtherNode, kLaterVisit };
 
+bool is_part_of(const std::string& symbol, const std::string& function) {
+  return symbol == function || symbol.starts_with(function + ".");
+}
+
 bool is_in_functions(const KernelPlace& place, const std::vector<std::string>& functions) {
   return functions.empty() || std::ranges::any_of(functions, [&](const std::string& name) {
-           return place.function == name || place.function.starts_with(name + ".");
+           return is_part_of(place.function, name);
          });
 }
 
@@ -63,6 +67,16 @@ void rank_by_visits(std::vector<SweepPoint>& points, const std::vector<VisitOrde
 
 }  // namespace
 
+std::set<std::string> reached_functions(const std::vector<PlaceVisits>& places,
+                                        const std::vector<std::string>& functions) {
+  std::set<std::string> out;
+  for (const PlaceVisits& visits : places)
+    for (const std::string& function : functions)
+      if (is_part_of(visits.place.function, function) || is_part_of(visits.place.callee, function))
+        out.insert(function);
+  return out;
+}
+
 std::vector<SweepPoint> derive_park_points(const std::vector<PlaceVisits>& places, const PointRules& rules) {
   // The counts of busy places vary between runs, and a later visit to one is like the first.
   constexpr int kMaxVisitsForLaterPoints = 8;
@@ -71,7 +85,7 @@ std::vector<SweepPoint> derive_park_points(const std::vector<PlaceVisits>& place
   std::vector<VisitOrder> orders;  // of each point
   std::set<std::tuple<std::string, std::string, std::string, bool>> covered;
   for (const PlaceVisits& visits : places) {
-    if (!is_in_functions(visits.place, rules.functions)) continue;
+    if (visits.count == 0 || !is_in_functions(visits.place, rules.functions)) continue;
     const bool is_new =
         covered.emplace(visits.place.text(), visits.task, visits.via, visits.node == rules.event_node).second;
     if (!is_new && !keeps_more) continue;

@@ -14,13 +14,13 @@ std::vector<size_t> PointQueue::take_batch() {
   std::vector<size_t> out{first.point};
   const SweepPoint& leader = state_.points[first.point];
   if (first.position == Position::alone || !leaves_nodes_alive(leader)) return out;
-  // In a few functions, only the first points are promising, and a full batch would delay the other
+  // In a few functions, only the first parks are promising, and a full batch would delay those of the other
   // scenarios.
-  constexpr size_t kLookaheadInFunctions = 32;
-  size_t lookahead = state_.settings.functions.empty() ? waiting_.size() : kLookaheadInFunctions;
-  for (auto next = waiting_.begin(); next != waiting_.end() && out.size() < kMaxBatchSize && lookahead > 0;
-       --lookahead) {
+  constexpr size_t kParksOfLookahead = 32;
+  size_t lookahead = state_.settings.functions.empty() ? waiting_.size() : kParksOfLookahead;
+  for (auto next = waiting_.begin(); next != waiting_.end() && out.size() < kMaxBatchSize && lookahead > 0;) {
     const SweepPoint& point = state_.points[next->point];
+    if (point.disturbance == Disturbance::park) --lookahead;
     if (next->position != Position::any || point.scenario != leader.scenario ||
         point.disturbance != leader.disturbance) {
       ++next;

@@ -61,6 +61,13 @@ TEST(ParkPoints, KeepTheFirstAndLastVisitOfEachRole) {
                    "park-f-after-up_read-1-cat-via-g-node3"}));
 }
 
+TEST(ParkPoints, OmitTheCallsInAtomicContextWhoseFunctionsCountAsReached) {
+  const std::vector<PlaceVisits> places = parse_place_visits("f.cold:before:leaf:1 - - 0\n", 1);
+  const Names functions{"f", "leaf", "other"};
+  EXPECT_THAT(derive_park_points(places, {.functions = functions}), testing::IsEmpty());
+  EXPECT_THAT(reached_functions(places, functions), testing::ElementsAre("f", "leaf"));
+}
+
 TEST(ParkPoints, StayInTheChosenFunctionsAndFollowTheEndOfAnObject) {
   EXPECT_EQ(names_of(derive_park_points({visits("f.isra.0:before:kfree:1", 1), visits("f:before:memcpy:1", 1),
                                          visits("far:after:up_read:1", 1)},
@@ -133,6 +140,8 @@ TEST(PointQueue, BatchInChosenFunctionsTakesOnlyPointsThatAreAlmostDue) {
   EXPECT_EQ(first_batch(), (std::vector<size_t>{0, 5, 99}));
   state.settings.functions = {"f"};
   EXPECT_EQ(first_batch(), (std::vector<size_t>{0, 5}));
+  for (SweepPoint& point : state.points) point.disturbance = Disturbance::hold;
+  EXPECT_EQ(first_batch(), (std::vector<size_t>{0, 5, 99}));
 }
 
 TEST(PointOrder, ParksEachPlaceOnceBeforeAnyTwiceAndRareOnesFirst) {

@@ -35,8 +35,12 @@ std::string SweepOfChanges::text() const {
 }
 
 std::string SweepOfChanges::parks_text() const {
+  if (parks_.planned == 0 && others_.planned > 0)
+    return fmt::format("No task can wait in {}, so the sweep ran {} of {} at messages and disk writes.",
+                       functions_.description(), others_.reached,
+                       format_count_with_noun(others_.planned, "point"));
   if (parks_.planned == 0)
-    return fmt::format("No task was parked: {} reached no call that may sleep in {}.",
+    return fmt::format("No task was parked: {} did not reach {}.",
                        format_count_with_noun(recorded_scenarios_, "recorded scenario"),
                        functions_.description());
   std::string out = fmt::format("The sweep parked tasks at {} of {} in {}", parks_.reached,

@@ -60,6 +60,9 @@ std::vector<SweepPoint> derive_hold_points(const std::vector<ClusterMessage>& re
                                            const PointRules& rules);
 /// Returns points for the first, the last and a middle visit of each kind of task to each place.
 std::vector<SweepPoint> derive_park_points(const std::vector<PlaceVisits>& places, const PointRules& rules);
+/// Returns those of `functions` that have run, including those in which no task could wait.
+std::set<std::string> reached_functions(const std::vector<PlaceVisits>& places,
+                                        const std::vector<std::string>& functions);
 
 void to_json(nlohmann::json& out, const SweepPoint& point);
 void from_json(const nlohmann::json& in, SweepPoint& point);

@@ -41,6 +41,7 @@ void SweepStrategy::on_recording(const CaseSpec& scenario, const nlohmann::json&
   state_.recorded_events[scenario.name] = output.at("events");
   if (const std::string bug = output.value("resets_omitted_for", ""); !bug.empty())
     state_.resets_omitted_for = bug;
+  reached_functions_.insert_range(output.value("reached_functions", std::vector<std::string>()));
   if (output.value("can_repeat", false)) state_.repeatable_scenarios.insert(scenario.name);
   for (SweepPoint& point : output["points"].get<std::vector<SweepPoint>>()) {
     point.scenario = scenario.name;

@@ -42,7 +42,6 @@ void SweepStrategy::run(WorkerPool& pool) {
   pool_ = &pool;
   run_dir_ = pool.run_dir();
   state_.save(run_dir_);
-  started_at_ = HostClock::now();
   points_done_at_start_ = std::ranges::count_if(
       state_.points, [](const SweepPoint& point) { return point.outcome != PointOutcome::not_run; });
   const auto run_queue = [&] {
@@ -55,6 +54,7 @@ void SweepStrategy::run(WorkerPool& pool) {
   const auto run_points = [&](ptrdiff_t count) {
     queue_points();
     points_to_start_ = count;
+    points_started_at_ = HostClock::now();
     if (count > 0) run_queue();
     queue_.clear();
   };
@@ -66,7 +66,7 @@ void SweepStrategy::run(WorkerPool& pool) {
   queue_recordings(false);
   if (!options_.later_scenarios.empty()) {
     run_queue();
-    if (has_parks_in_all_main_functions()) run_points(kPointsBeforeLaterScenarios);
+    if (has_reached_all_main_functions()) run_points(kPointsBeforeLaterScenarios);
     queue_recordings(true);
   }
   run_queue();
@@ -82,9 +82,9 @@ void SweepStrategy::queue_recordings(bool of_later_scenarios) {
       tasks_.push_back({Task::Kind::record, index});
 }
 
-bool SweepStrategy::has_parks_in_all_main_functions() const {
+bool SweepStrategy::has_reached_all_main_functions() const {
   return std::ranges::all_of(options_.main_functions, [&](const std::string& function) {
-    return std::ranges::contains(state_.points, function, &SweepPoint::parked_function);
+    return reached_functions_.contains(function);
   });
 }
 
@@ -149,9 +149,10 @@ std::string SweepStrategy::progress_text() const {
                                 std::ssize(state_.points) - count(PointOutcome::not_run),
                                 state_.points.size(), count(PointOutcome::failed), state_.findings.size());
   const ptrdiff_t left = count(PointOutcome::not_run);
-  if (const ptrdiff_t done = std::ssize(state_.points) - left - points_done_at_start_; done > 0 && left > 0)
+  if (const ptrdiff_t done = std::ssize(state_.points) - left - points_done_at_start_;
+      options_.prints_remaining_time && done > 0 && left > 0)
     out += fmt::format(", about {} for the rest",
-                       approximate_duration((HostClock::now() - started_at_) / done * left));
+                       approximate_duration((HostClock::now() - points_started_at_) / done * left));
   for (const auto& [number, task] : running_)
     out += task.kind == Task::Kind::record   ? "; recording " + options_.scenarios[task.index].name
            : task.kind == Task::Kind::repeat ? "; repeating " + state_.findings[task.index].name

@@ -32,6 +32,7 @@ class SweepStrategy : public Strategy {
     /// These are recorded only after the first points of the other scenarios, unless those have missed one of
     /// `main_functions`.
     std::set<std::string> later_scenarios = {};
+    bool prints_remaining_time = true;  ///< false if the sweep is not meant to run all its points
   };
   SweepStrategy(const RunOptions& run, SweepState state, Options options);
 
@@ -63,7 +64,7 @@ class SweepStrategy : public Strategy {
 
   void drop_repeated_resets();
   void queue_recordings(bool of_later_scenarios);
-  bool has_parks_in_all_main_functions() const;
+  bool has_reached_all_main_functions() const;
   void queue_points();
   void save_state(bool is_final);
   void on_recording(const CaseSpec& scenario, const nlohmann::json& output, CaseResult& result);
@@ -85,12 +86,13 @@ class SweepStrategy : public Strategy {
   PointQueue queue_{state_};
   ptrdiff_t points_to_start_ = 0;
   HostClock::time_point next_save_at_;
-  HostClock::time_point started_at_;
+  HostClock::time_point points_started_at_;
   ptrdiff_t points_done_at_start_ = 0;  ///< before --resume
   std::map<unsigned, Task> running_;    ///< by Trial::repetition
   unsigned trial_count_ = 0;
   int errors_in_a_row_ = 0;
   std::map<std::string, int> excused_recordings_;  ///< by scenario
+  std::set<std::string> reached_functions_;        ///< by the recordings of this process
   bool has_unusable_scenario_ = false;
   const WorkerPool* pool_ = nullptr;
   ActivityLine status_line_;

@@ -49,14 +49,14 @@ nlohmann::json record_scenario(Lab& lab, const RegisteredCase& scenario, const S
                          .event_node = traits.event_node,
                          .stall_seconds = static_cast<int>(traits.longest_stall / 1s),
                          .functions = settings.functions};
-  std::vector<SweepPoint> parks = derive_park_points(recording->places, rules);
+  const std::set<std::string> reached = reached_functions(recording->places, settings.functions);
   std::vector<SweepPoint> points;
   const auto add = [&](Disturbance disturbance, const std::function<std::vector<SweepPoint>()>& derive) {
     if (settings.disturbances.contains(disturbance)) std::ranges::move(derive(), std::back_inserter(points));
   };
   bool omits_resets = false;
-  add(Disturbance::park, [&] { return parks; });
-  if (settings.functions.empty() || !parks.empty()) {
+  add(Disturbance::park, [&] { return derive_park_points(recording->places, rules); });
+  if (settings.functions.empty() || !reached.empty()) {
     add(Disturbance::kill, [&] { return derive_kill_points(lab, *recording, rules); });
     add(Disturbance::reset, [&] {
       omits_resets =
@@ -67,6 +67,7 @@ nlohmann::json record_scenario(Lab& lab, const RegisteredCase& scenario, const S
   }
   return {{"points", points},
           {"events", recording->messages.size() + recording->places.size()},
+          {"reached_functions", reached},
           {"can_repeat", traits.can_repeat},
           {"resets_omitted_for", omits_resets ? kResetBug : ""}};
 }

@@ -30,9 +30,10 @@ SweepState state_for_functions(const RunOptions& run, const std::string& kernel,
   return out;
 }
 
-SweepStrategy::Options with_main_functions(SweepStrategy::Options options,
-                                           const ChangedFunctions& functions) {
+SweepStrategy::Options options_for_functions(SweepStrategy::Options options,
+                                             const ChangedFunctions& functions) {
   options.main_functions = functions.changed;
+  options.prints_remaining_time = false;
   return options;
 }
 
@@ -41,7 +42,7 @@ SweepStrategy::Options with_main_functions(SweepStrategy::Options options,
 PatchSweeper::PatchSweeper(const RunOptions& run, const Options& options, ChangedFunctions functions,
                            Duration time)
     : SweepStrategy(run, state_for_functions(run, options.kernel.flavour, functions),
-                    with_main_functions(options, functions)),
+                    options_for_functions(options, functions)),
       seed_(run.seed),
       kernel_(options.kernel.flavour),
       scenario_count_(options.scenarios.size()),

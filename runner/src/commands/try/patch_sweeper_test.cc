@@ -77,8 +77,8 @@ class PatchSweeperTest : public StrategyTest {
     if (!data.contains("batch"))
       data.update({{"events", 3},
                    {"can_repeat", true},
-                   {"points", std::vector{SweepPoint{"kill"}, park("first", "lookup:after:up_read:1"),
-                                          park("second", "lookup:after:up_read:2", 2)}}});
+                   {"reached_functions", std::vector{"lookup"}},
+                   {"points", recorded_points_}});
     for (const SweepPoint& point : data.value("batch", std::vector<SweepPoint>())) {
       points_by_kernel_[trial.kernel].push_back(point.name);
       AtPoint& at = behaviour[point.name == "park-batch" ? "second" : point.name];
@@ -103,6 +103,8 @@ class PatchSweeperTest : public StrategyTest {
   RegisteredCase later_scenario_ = fake_case("Later");
   bool has_later_scenario_ = false;
   std::vector<std::string> changed_functions_{"lookup"}, trials_;
+  std::vector<SweepPoint> recorded_points_{SweepPoint{"kill"}, park("first", "lookup:after:up_read:1"),
+                                           park("second", "lookup:after:up_read:2", 2)};
   CaseResult recording_ = passed();
   int failed_base_recordings_ = 0;
   Duration sweep_time_ = 1h;
@@ -193,12 +195,23 @@ TEST_F(PatchSweeperTest, LaterScenarioFollowsThePointsOfTheOthers) {
   EXPECT_THAT(trials_, ElementsAre("record Sweep.Patched", "run Sweep.Patched", "record Sweep.Later"));
 }
 
-TEST_F(PatchSweeperTest, LaterScenarioIsRecordedAtOnceIfAChangedFunctionHasNoPark) {
+TEST_F(PatchSweeperTest, LaterScenarioIsRecordedAtOnceIfAChangedFunctionHasNotRun) {
   has_later_scenario_ = true;
   changed_functions_.emplace_back("purge");
   sweep_time_ = Duration::zero();
   EXPECT_EQ(try_patch({}, {}), 0);
   EXPECT_THAT(trials_, ElementsAre("record Sweep.Patched", "record Sweep.Later", testing::StartsWith("run")));
+}
+
+TEST_F(PatchSweeperTest, FunctionInAtomicContextGetsTheOtherPointsAtOnce) {
+  has_later_scenario_ = true;
+  recorded_points_ = {SweepPoint{"kill"}};
+  EXPECT_EQ(try_patch({}, {}), 0);
+  EXPECT_THAT(trials_, ElementsAre("record Sweep.Patched", "run Sweep.Patched", "record Sweep.Later",
+                                   "run Sweep.Later"));
+  EXPECT_EQ(
+      answer_.sweep->text(),
+      "No task can wait in lookup() and 1 caller, so the sweep ran 2 of 2 points at messages and disk writes.");
 }
 
 TEST_F(PatchSweeperTest, SimilarParksHaveTheCalleeOrTheFunctionAndEachPlaceOnce) {
