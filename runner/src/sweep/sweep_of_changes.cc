@@ -35,14 +35,15 @@ std::string SweepOfChanges::text() const {
 }
 
 std::string SweepOfChanges::parks_text() const {
-  if (parks_.planned == 0 && others_.planned > 0)
-    return fmt::format("No task can wait in {}, so the sweep ran {} of {} at messages and disk writes.",
-                       functions_.description(), others_.reached,
-                       format_count_with_noun(others_.planned, "point"));
-  if (parks_.planned == 0)
-    return fmt::format("No task was parked: {} did not reach {}.",
-                       format_count_with_noun(recorded_scenarios_, "recorded scenario"),
-                       functions_.description());
+  if (parks_.planned == 0) {
+    std::string out = fmt::format("No task was parked: {} reached no call that may sleep in {}.",
+                                  format_count_with_noun(recorded_scenarios_, "recorded scenario"),
+                                  functions_.description());
+    if (others_.planned > 0)
+      out += fmt::format(" The sweep ran {} of {} at messages and disk writes.", others_.reached,
+                         format_count_with_noun(others_.planned, "point"));
+    return out;
+  }
   std::string out = fmt::format("The sweep parked tasks at {} of {} in {}", parks_.reached,
                                 format_count_with_noun(parks_.planned, "point"), functions_.description());
   if (others_.reached > 0)

@@ -211,7 +211,8 @@ TEST_F(PatchSweeperTest, FunctionInAtomicContextGetsTheOtherPointsAtOnce) {
                                    "run Sweep.Later"));
   EXPECT_EQ(
       answer_.sweep->text(),
-      "No task can wait in lookup() and 1 caller, so the sweep ran 2 of 2 points at messages and disk writes.");
+      "No task was parked: 2 recorded scenarios reached no call that may sleep in lookup() and 1 caller. "
+      "The sweep ran 2 of 2 points at messages and disk writes.");
 }
 
 TEST_F(PatchSweeperTest, SimilarParksHaveTheCalleeOrTheFunctionAndEachPlaceOnce) {
