@@ -33,6 +33,8 @@ ScenarioWork::ScenarioWork(Lab& lab, ScenarioCluster& cluster, int master)
       R"(read x </mnt/log; read x </mnt/work/shared; exec 9</mnt/work/kept; : >/run/kept; : >/run/waiter
 (set +e; flock 9 & echo $! >/run/waiter; wait $!; echo $? >/run/kept) >/run/errors 2>&1 &
 until sleep 0.2; read p </run/waiter && read _ name state _ </proc/$p/stat && [ $name = '(flock)' ] && [ $state != R ]; do [ ! -s /run/kept ] || break; done 2>&-)");
+  // The read of node 2 has taken the exclusive lock to update the atime. Its first append must convert again.
+  cluster.on({1}, "share the lock", "read x </mnt/work/shared");
 }
 
 void ScenarioWork::append(int node) {
