@@ -83,11 +83,16 @@ std::vector<SweepPoint> derive_park_points(const std::vector<PlaceVisits>& place
   const bool keeps_more = rules.is_exhaustive || !rules.functions.empty();
   std::vector<SweepPoint> out;
   std::vector<VisitOrder> orders;  // of each point
-  std::set<std::tuple<std::string, std::string, std::string, bool>> covered;
+  // A node that comes much earlier than the covered one meets events that the latter misses.
+  constexpr int kMuchEarlierMs = 3000;
+  std::map<std::tuple<std::string, std::string, std::string, bool>, int> covered_since_ms;
   for (const PlaceVisits& visits : places) {
     if (visits.count == 0 || !is_in_functions(visits.place, rules.functions)) continue;
-    const bool is_new =
-        covered.emplace(visits.place.text(), visits.task, visits.via, visits.node == rules.event_node).second;
+    const auto [since, is_first] = covered_since_ms.try_emplace(
+        {visits.place.text(), visits.task, visits.via, visits.node == rules.event_node},
+        visits.first_visit_ms);
+    const bool is_new = is_first || visits.first_visit_ms + kMuchEarlierMs < since->second;
+    if (is_new) since->second = visits.first_visit_ms;
     if (!is_new && !keeps_more) continue;
     std::vector<KernelPlace> moments{visits.place};
     if (visits.place.moment == KernelPlace::Moment::before_call && ends_an_object(visits.place.callee))

@@ -61,6 +61,15 @@ TEST(ParkPoints, KeepTheFirstAndLastVisitOfEachRole) {
                    "park-f-after-up_read-1-cat-via-g-node3"}));
 }
 
+TEST(ParkPoints, AddANodeThatComesMuchEarlier) {
+  std::vector places{visits("f:after:up_read:1", 1, 1), visits("f:after:up_read:1", 1, 2)};
+  places[0].first_visit_ms = 1000;
+  EXPECT_EQ(names_of(derive_park_points(places, {})), Names{"park-f-after-up_read-1-cat-node1"});
+  places[0].first_visit_ms = 70000;
+  EXPECT_THAT(names_of(derive_park_points(places, {})),
+              testing::Contains("park-f-after-up_read-1-cat-node2"));
+}
+
 TEST(ParkPoints, OmitTheCallsInAtomicContextWhoseFunctionsCountAsReached) {
   const std::vector<PlaceVisits> places = parse_place_visits("f.cold:before:leaf:1 - - 0\n", 1);
   const Names functions{"f", "leaf", "other"};
