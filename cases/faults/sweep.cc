@@ -191,16 +191,16 @@ LAB_CASE(
   }
 }
 
-LAB_CASE(Trigger, RecordsAFunctionInWhichNoTaskCanWait, Nodes(2), OnStack("o2cb"), Nightly(),
-         NeedsModules("o2sleep"),
-         Guards("a function that runs under a spinlock is recorded, but gets no park")) {
-  const std::vector<std::string> functions{"__dlm_lookup_lockres_full"};
+LAB_CASE(Trigger, RecordsACallAtWhichNoTaskCanWait, Nodes(2), OnStack("o2cb"), Nightly(),
+         NeedsModules("o2sleep"), Guards("a call under a spinlock is recorded, but gets no park")) {
+  const std::string caller = "dlm_get_lock_resource", callee = "__dlm_lookup_lockres_full";
   Node& node = lab.node(1);
-  start_recording_places({&node}, functions);
+  start_recording_places({&node}, {caller});
   node.sh("echo a >/mnt/new");
-  const std::vector<PlaceVisits> recorded = finish_recording_places(node);
-  EXPECT_TRUE(reached_functions(recorded, functions).contains(functions[0]));
-  EXPECT_TRUE(derive_park_points(recorded, {.functions = functions}).empty());
+  std::vector<PlaceVisits> recorded = finish_recording_places(node);
+  std::erase_if(recorded, [&](const PlaceVisits& one) { return one.place.callee != callee; });
+  EXPECT_TRUE(reached_functions(recorded, {callee}).contains(callee));
+  EXPECT_TRUE(derive_park_points(recorded, {.functions = {caller}}).empty());
 }
 
 LAB_CASE(Trigger, ParkedHeartbeatMayFenceItsNode, Nodes(2), OnStack("o2cb"), Nightly(),

@@ -7,8 +7,10 @@
 #include <linux/kprobes.h>
 #include <linux/mm.h>
 #include <linux/slab.h>
+#include <linux/static_call.h>
 #include <linux/stop_machine.h>
 #include <linux/vmalloc.h>
+#include <asm/insn.h>
 
 #include "o2sleep.h"
 
@@ -222,7 +224,7 @@ void *o2sleep_find_call(const char *name, const char *callee, unsigned int ordin
 struct change {
 	const struct target *target;
 	u8 *writable;
-	struct kprobe **calls;
+	u8 **calls;
 	unsigned int call_count;
 };
 
@@ -254,7 +256,7 @@ static int write_detours(void *data)
 	unsigned int i;
 
 	for (i = 0; i < change->call_count; i++) {
-		u8 *call = change->calls[i]->addr + BRANCH_SIZE;
+		u8 *call = change->calls[i];
 
 		/* The table keeps a free entry, at which a search ends. */
 		if (++detour_count >= ARRAY_SIZE(detours))
@@ -296,12 +298,16 @@ int o2sleep_redirect_unlocks(void)
 	return error;
 }
 
-/* Unlocks have their wrappers. The compiler's hooks and the log are no places of the cluster code. */
+/*
+ * Unlocks have their wrappers. The compiler's hooks and the log are no places of
+ * the cluster code. The kernel rewrites the calls for tracing and preemption.
+ */
 static bool needs_detour(u8 *call)
 {
 	static const char *const prefixes[] = {
 		"o2sleep_", "__fentry__", "__asan", "__ubsan", "__sanitizer", "__stack_chk", "_printk",
 		"__mlog_printk", "__SCT__", "lock_is_held", "debug_lockdep",
+		"ftrace_", "__traceiter_", "trace_event_", "preempt_schedule", "__cond_resched",
 	};
 	static char name[KSYM_SYMBOL_LEN];
 	unsigned int i;
@@ -315,39 +321,71 @@ static bool needs_detour(u8 *call)
 }
 
 /*
- * Within a module, five bytes may well look like the call of some function. The
- * kernel's decoder is not exported, but a kprobe is accepted only at the start of
- * an instruction that nothing else patches. The probes are never enabled.
+ * The kernel does not export its instruction decoder. Unlike an indirect call,
+ * a static call may go to a function without ENDBR.
  */
+DEFINE_STATIC_CALL_NULL(o2sleep_insn_init, insn_init);
+DEFINE_STATIC_CALL_NULL(o2sleep_insn_get_length, insn_get_length);
+
+static void *find_kernel_function(const char *name)
+{
+	struct kprobe probe = { .symbol_name = name, .flags = KPROBE_FLAG_DISABLED };
+
+	if (register_kprobe(&probe))
+		return NULL;
+	unregister_kprobe(&probe);
+	return probe.addr;
+}
+
+static bool find_decoder(void)
+{
+	static typeof(insn_init) *init;
+	static typeof(insn_get_length) *get_length;
+
+	if (init && get_length)
+		return true;
+	init = find_kernel_function("insn_init");
+	get_length = find_kernel_function("insn_get_length");
+	if (!init || !get_length)
+		return false;
+	static_call_update(o2sleep_insn_init, init);
+	static_call_update(o2sleep_insn_get_length, get_length);
+	return true;
+}
+
+/* Returns 0 if the bytes before @end are no instruction. */
+static unsigned int instruction_size(const u8 *start, const u8 *end)
+{
+	struct insn insn;
+
+	static_call(o2sleep_insn_init)(&insn, start, end - start, 1);
+	static_call(o2sleep_insn_get_length)(&insn);
+	return insn.length;
+}
+
+/* Within a module, five bytes may well look like the call of some function, so this decodes the text. */
 static int redirect_calls(const struct o2sleep_function *function, const char *suffix, void *unused)
 {
-	unsigned int max_calls = function->size / BRANCH_SIZE;
 	struct change change = { &targets[o2sleep_module_of(function->start)] };
-	struct kprobe *probes = kvcalloc(max_calls, sizeof(*probes), GFP_KERNEL);
-	int error = -ENOMEM;
-	u8 *call;
+	u8 *next = function->start, *end = next + function->size;
+	unsigned int size;
+	int error;
 
-	change.calls = kvcalloc(max_calls, sizeof(*change.calls), GFP_KERNEL);
-	if (!probes || !change.calls)
-		goto out;
-	for_each_call(call, *function) {
-		struct kprobe *probe = &probes[change.call_count];
-
-		if (change.call_count == max_calls || !needs_detour(call))
-			continue;
-		*probe = (struct kprobe){ .addr = call - BRANCH_SIZE, .flags = KPROBE_FLAG_DISABLED };
-		if (!register_kprobe(probe))
-			change.calls[change.call_count++] = probe;
+	change.calls = kvcalloc(function->size / BRANCH_SIZE, sizeof(*change.calls), GFP_KERNEL);
+	if (!change.calls)
+		return -ENOMEM;
+	while (next < end && (size = instruction_size(next, end))) {
+		next += size;
+		if (size == BRANCH_SIZE && o2sleep_callee_of(next) && needs_detour(next))
+			change.calls[change.call_count++] = next;
+		cond_resched();
 	}
-	unregister_kprobes(change.calls, change.call_count);
 	error = change.call_count ? change_text(&change, write_detours) : 0;
-out:
 	kvfree(change.calls);
-	kvfree(probes);
 	return error;
 }
 
 int o2sleep_redirect_calls_in(const char *function)
 {
-	return IS_ENABLED(CONFIG_KPROBES) ? visit_functions(function, redirect_calls, NULL) : -EOPNOTSUPP;
+	return find_decoder() ? visit_functions(function, redirect_calls, NULL) : -EOPNOTSUPP;
 }
