@@ -30,6 +30,8 @@ struct o2sleep_function {
 /* text.c. The functions that redirect return -ENOENT if they find no target. */
 int o2sleep_redirect_unlocks(void);
 int o2sleep_redirect_calls_in(const char *function);
+/* @call must be a result of o2sleep_find_call(). */
+int o2sleep_redirect_call(u8 *call);
 /* Looks up the cluster modules again. None may be unloaded during a command. */
 void o2sleep_find_targets(void);
 /* Returns the index of the cluster module with this address, or -1. */

@@ -256,7 +256,7 @@ static int arm_park(char *arguments)
 		return -ENOENT;
 	error = o2sleep_redirect_unlocks();
 	if (!error && moment != AFTER_UNLOCK)
-		error = o2sleep_redirect_calls_in(function);
+		error = o2sleep_redirect_call(call);
 	if (error)
 		return error;
 	spin_lock(&lock);

@@ -320,6 +320,14 @@ static bool needs_detour(u8 *call)
 	return true;
 }
 
+/* This needs no decoder, which a kprobe earlier in the function would mislead. */
+int o2sleep_redirect_call(u8 *call)
+{
+	struct change change = { &targets[o2sleep_module_of(call - 1)], .calls = &call, .call_count = 1 };
+
+	return needs_detour(call) ? change_text(&change, write_detours) : 0;
+}
+
 /*
  * The kernel does not export its instruction decoder. Unlike an indirect call,
  * a static call may go to a function without ENDBR.
