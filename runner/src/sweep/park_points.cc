@@ -23,10 +23,11 @@ bool is_in_functions(const KernelPlace& place, const std::vector<std::string>& f
          });
 }
 
-/// The place before the next call stands for the return from most calls. After the end of an object, however,
-/// the window often closes with the next store.
-bool ends_an_object(const std::string& callee) {
-  static const Pattern ending("free|destroy|release|_put|put_|_del|remove|unregister|flush|cancel|_stop");
+/// The place before the next call stands for the return from most calls. After an object has been freed or
+/// passed to another task, however, the window often closes with the next access.
+bool gives_up_an_object(const std::string& callee) {
+  static const Pattern ending(
+      "free|destroy|release|_put|put_|_del|remove|unregister|flush|cancel|_stop|commit|queue_|submit");
   return ending.find_first(callee).has_value();
 }
 
@@ -95,7 +96,7 @@ std::vector<SweepPoint> derive_park_points(const std::vector<PlaceVisits>& place
     if (is_new) since->second = visits.first_visit_ms;
     if (!is_new && !keeps_more) continue;
     std::vector<KernelPlace> moments{visits.place};
-    if (visits.place.moment == KernelPlace::Moment::before_call && ends_an_object(visits.place.callee))
+    if (visits.place.moment == KernelPlace::Moment::before_call && gives_up_an_object(visits.place.callee))
       moments.emplace_back(visits.place).moment = KernelPlace::Moment::on_return;
     std::set<int> later{visits.count};
     if (keeps_more) later.insert({2, (visits.count + 1) / 2});

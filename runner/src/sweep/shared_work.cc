@@ -79,6 +79,18 @@ void ScenarioWork::check_kept_lock() {
               fmt::format("until [ -s /run/kept ]; do sleep 0.5; done; {}", kCheckWaiter));
 }
 
+void ScenarioWork::check_threads_of_unmounted_nodes() {
+  NodeSet unmounted = numbers_of(lab_.survivors());
+  for (const int node : cluster_.members()) unmounted.erase(node);
+  if (unmounted.empty()) return;
+  // Such a thread may wait in freed memory, and a report of a hung task would take two minutes.
+  cluster_.on(unmounted, "check that the threads of the volume have ended",
+              R"(tries=0
+while left=$(cat /proc/[0-9]*/comm 2>&- | grep -Eom 1 '^(ocfs2(rec|dc|cmt)|gfs2_(logd|quotad)|dlm_reco(verd)?)'); do
+  [ $((tries += 1)) -lt 20 ] || { echo the thread $left has outlived its mount >&2; exit 1; }; sleep 1
+done)");
+}
+
 void ScenarioWork::check() {
   const NodeSet members = cluster_.members();
   // A lock that is stuck would otherwise show only in the last unmount, which spins for it.
@@ -96,6 +108,7 @@ for line in{}; do case $all in *$line*) ;; *) echo an appended line was lost >&2
 [ -e /mnt/names/name ] && {} || {{ echo a rename was lost >&2; exit 1; }})",
                   lines, members.contains(2) ? "[ ! -e /mnt/names/next1 -a ! -e /mnt/names/next2 ]" : ":"));
   check_kept_lock();
+  check_threads_of_unmounted_nodes();
 }
 
 }  // namespace o2lab

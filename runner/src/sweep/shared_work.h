@@ -20,13 +20,15 @@ class ScenarioWork {
   /// This round runs during a stall in the event. It need not be able to end before a later step.
   void start_after_event(bool has_two_writers);
   /// Checks that every member sees each completed change, and that a lock which node 1 has held throughout
-  /// passes to its waiter only now. Call it after the section.
+  /// passes to its waiter only now. An unmounted node must have no thread of the volume. Call it after the
+  /// section.
   void check();
 
  private:
   void append(int node);
   void use_files(int round);
   void check_kept_lock();
+  void check_threads_of_unmounted_nodes();
 
   Lab& lab_;
   ScenarioCluster& cluster_;
