@@ -20,7 +20,7 @@ node2 'cd /mnt; for i in $(seq 100); do echo >>$i; done'
 fault hold --before CONVERT --from node1
 node1 'cd /mnt; for i in $(seq 100); do : >>$i & done; wait' &
 wait_fault 30
-wait_until 60 node1 '[ $(cat /sys/kernel/debug/dlm/comms/2/send_queue_count) -ge 100 ]'
+wait_until 60 node1 '[ $(cat /proc/[0-9]*/stat | grep -c "sh) D ") -ge 100 ]'
 # The socket has taken less than 4 KiB, which is a fraction of the requests.
 refuse node1 "grep ':5248 .* 01 0000[^0]' /proc/net/tcp"
 read -r idle_before start < <(idle_ticks_and_uptime)
