@@ -83,10 +83,11 @@ void ScenarioWork::check_threads_of_unmounted_nodes() {
   NodeSet unmounted = numbers_of(lab_.survivors());
   for (const int node : cluster_.members()) unmounted.erase(node);
   if (unmounted.empty()) return;
-  // Such a thread may wait in freed memory, and a report of a hung task would take two minutes.
-  cluster_.on(unmounted, "check that the threads of the volume have ended",
+  // Such a thread may wait in freed memory, and a report of a hung task would take two minutes. The
+  // threads of fs/dlm may belong to the lockspaces of LVM.
+  cluster_.on(unmounted, "check that the threads of the mount have ended",
               R"(tries=0
-while left=$(cat /proc/[0-9]*/comm 2>&- | grep -Eom 1 '^(ocfs2(rec|dc|cmt)|gfs2_(logd|quotad)|dlm_reco(verd)?)'); do
+while left=$(cat /proc/[0-9]*/comm 2>&- | grep -Eom 1 '^(ocfs2(rec|dc|cmt)|gfs2_(logd|quotad))'); do
   [ $((tries += 1)) -lt 20 ] || { echo the thread $left has outlived its mount >&2; exit 1; }; sleep 1
 done)");
 }

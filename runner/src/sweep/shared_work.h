@@ -20,7 +20,7 @@ class ScenarioWork {
   /// This round runs during a stall in the event. It need not be able to end before a later step.
   void start_after_event(bool has_two_writers);
   /// Checks that every member sees each completed change, and that a lock which node 1 has held throughout
-  /// passes to its waiter only now. An unmounted node must have no thread of the volume. Call it after the
+  /// passes to its waiter only now. An unmounted node must have no thread of OCFS2 or GFS2. Call it after the
   /// section.
   void check();
 
