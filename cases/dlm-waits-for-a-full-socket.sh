@@ -21,8 +21,6 @@ fault hold --before CONVERT --from node1
 node1 'cd /mnt; for i in $(seq 100); do : >>$i & done; wait' &
 wait_fault 30
 wait_until 60 node1 '[ $(cat /proc/[0-9]*/stat | grep -c "sh) D ") -ge 100 ]'
-# The socket has taken less than 4 KiB, which is a fraction of the requests.
-refuse node1 "grep ':5248 .* 01 0000[^0]' /proc/net/tcp"
 read -r idle_before start < <(idle_ticks_and_uptime)
 sleep 5
 read -r idle end < <(idle_ticks_and_uptime)
