@@ -7,7 +7,9 @@
 # Fs: ocfs2
 # Selection: nightly
 # Clock: auto
-# A worker that spins would starve the commands of a node with one CPU.
+# The nodes have two CPUs, because a worker that spins would otherwise starve the commands of this script.
+
+# Prints the idle time of both CPUs and the uptime, in hundredths of a second.
 idle_ticks_and_uptime() { node1 'echo $(awk "/^cpu / { print \$5 + \$6 }" /proc/stat) $(tr -d . </proc/uptime | cut -d" " -f1)'; }
 
 # Only a new connection gets the small buffer.
@@ -26,6 +28,7 @@ sleep 5
 read -r idle end < <(idle_ticks_and_uptime)
 heal
 wait
+# An idle node has almost two idle CPUs, and a node with a spinning worker has at most one.
 if ((10 * (idle - idle_before) < 12 * (end - start))); then
   echo 'one CPU was busy while the node could not send' >&2
   exit 1

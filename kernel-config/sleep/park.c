@@ -14,8 +14,8 @@
  * another cluster module, or "-". It separates the many uses of the code that
  * sends a message. FIRST is the time of the first visit, in milliseconds since
  * the start of the recording. BURST counts the visits before the first pause of
- * a second. A call of "calls" that was made in atomic context has a line
- * "PLACE - - 0".
+ * a second. Within the functions of the command "calls", a place that was reached
+ * in atomic context has the line "PLACE - - 0".
  */
 #define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
 
