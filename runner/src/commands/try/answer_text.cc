@@ -19,13 +19,20 @@ namespace {
 /// CPU minutes needed for a full build of the "lab" kernel flavour; see "Figures and limits" in README.md.
 constexpr unsigned kFullKernelBuildCpuMinutes = 24;
 
-constexpr const char* kCoverageUnknownText =
-    "It is unknown whether a case ran the change: macros, types, init code and vmlinux cannot be probed.";
-
 std::string duration_text(double hours) {
   if (hours < 1)
     return format_count_with_noun(static_cast<size_t>(std::max(1.0, std::ceil(60 * hours))), "minute");
   return fmt::format("{:.1f} hours", std::ceil(10 * hours) / 10);
+}
+
+/// Even the shortest form of the summary can exceed the line limit. The last paragraphs before the line
+/// `findings_end` are then dropped, so that the verdict, the baseline and the command remain.
+std::vector<std::string> without_last_findings(std::vector<std::string> lines, std::ptrdiff_t findings_end) {
+  if (lines.size() <= kMaxSummaryLines) return lines;
+  auto end = lines.insert(lines.begin() + findings_end, "For further results, see --json.");
+  while (end != lines.begin() && (lines.size() > kMaxSummaryLines || !std::prev(end)->empty()))
+    end = lines.erase(std::prev(end));
+  return lines;
 }
 
 /// Writes the plain-text summary of `o2lab try`, with at most `max_entries` entries in each list. If
@@ -49,18 +56,12 @@ class PatchSummaryWriter {
     if (answer_.fuzzing) write_fuzz_summary(out_, *answer_.fuzzing, subject(), fuzz_lead_);
     out_.add_list("New compiler warnings:", answer_.compiler_warnings);
     out_.request_blank_line();
-    findings_end_ = out_.lines().size();
+    const std::ptrdiff_t findings_end = std::ssize(out_.lines());
     write_patch_info();
     write_base_info();
     write_omissions();
     out_.add_shell_command("To repeat: " + answer_.repeat_command, "");
-    std::vector<std::string> all = out_.lines();
-    // Even the shortest form of the summary can exceed the line limit if names and titles are extremely long.
-    // The last lines about findings are then dropped, so that the verdict, the base kernel and the repeat
-    // command remain.
-    while (max_entries_ == 0 && all.size() > kMaxSummaryLines)
-      all.erase(all.begin() + static_cast<std::ptrdiff_t>(--findings_end_));
-    return all;
+    return max_entries_ > 0 ? out_.lines() : without_last_findings(out_.lines(), findings_end);
   }
 
  private:
@@ -72,6 +73,12 @@ class PatchSummaryWriter {
     return std::ranges::any_of(answer_.changed_line_coverage, [](const LineCoverage& run) {
       return run.fully_probed || !run.executing_cases.empty();
     });
+  }
+
+  std::string unknown_coverage_text() const {
+    return fmt::format("It is unknown whether a case ran the change: {}.",
+                       answer_.are_probes_unused ? "no case has run with probes"
+                                                 : "macros, types, init code and vmlinux cannot be probed");
   }
 
   std::string patch_named(size_t number) const {
@@ -193,11 +200,11 @@ class PatchSummaryWriter {
     if (std::ranges::any_of(found_.costs, &CostComparison::grown))
       return out_.add_paragraph(fmt::format("It costs more. No other difference in {}. {}",
                                             format_count_with_noun(found_.compared_cases.size(), "case"),
-                                            has_probe_results() ? "" : kCoverageUnknownText));
+                                            has_probe_results() ? "" : unknown_coverage_text()));
     out_.add_paragraph(fmt::format("No difference in {}{}. {}",
                                    format_count_with_noun(found_.compared_cases.size(), "case"),
                                    has_remarks ? ", apart from what is probably chance" : "",
-                                   has_probe_results() ? "" : kCoverageUnknownText));
+                                   has_probe_results() ? "" : unknown_coverage_text()));
   }
 
   void write_grown_costs() {
@@ -381,7 +388,7 @@ class PatchSummaryWriter {
     if (verdict_ == PatchVerdict::breaks) return;
     out_.request_blank_line();
     if (!has_probe_results() && verdict_ == PatchVerdict::no_difference) return;
-    if (!has_probe_results()) return out_.add_paragraph(kCoverageUnknownText);
+    if (!has_probe_results()) return out_.add_paragraph(unknown_coverage_text());
     const std::string rest = unknown == 0 ? "" : fmt::format(" {} could not be probed.", unknown);
     if (verdict_ == PatchVerdict::not_run) return out_.add_list("", unexecuted_line_ranges());
     const std::string count = fmt::format("Cases ran {} of {} of code.{}", ran,
@@ -458,7 +465,6 @@ class PatchSummaryWriter {
   const size_t max_entries_;
   const PatchDifference* lead_ = nullptr;
   const PatchFuzzFinding* fuzz_lead_ = nullptr;
-  size_t findings_end_ = 0;
   SummaryText out_{kMaxSummaryColumns, max_entries_};
 };
 

@@ -59,6 +59,8 @@ class LineProbes {
   /// Reads the kprobe logs of all nodes from `dir`, the result directory of the case named `test`.
   void add_probe_logs_from_dir(const std::string& test, const fs::path& dir);
   std::vector<LineCoverage> coverage() const;
+  /// Returns true if there are lines to probe, but no node has tried to set a probe.
+  bool is_unused() const { return !empty() && installed_probes_.empty() && rejected_probes_.empty(); }
 
  private:
   /// Adds the cases that hit the line to `cases`. Returns true if all addresses of the line were probed.

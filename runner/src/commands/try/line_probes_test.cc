@@ -103,7 +103,9 @@ LineProbes probes_of_twice() {
 TEST(LineProbes, ALineIsMissedOnlyIfAllItsProbesWereSet) {
   LineProbes probes = probes_of_twice();
   EXPECT_FALSE(probes.coverage().at(2).is_known_unexecuted());
+  EXPECT_TRUE(probes.is_unused());
   probes.add_probe_log("A.a", "set 0\nset 1\nset 2\nset 3\nrefused 4\n");
+  EXPECT_FALSE(probes.is_unused());
   EXPECT_TRUE(probes.coverage().at(2).function_never_called);
   probes.add_probe_log("B.b", "hit 0\nhit 1\n");
   std::string seen;

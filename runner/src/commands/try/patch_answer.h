@@ -42,6 +42,7 @@ struct PatchTestResult {
   size_t unselected_case_count = 0;  ///< number of relevant cases that only --selection all would run
   std::string unchecked;             ///< see unchecked_text()
   std::vector<LineCoverage> changed_line_coverage;
+  bool are_probes_unused = false;         ///< see LineProbes::is_unused()
   std::vector<std::string> reproducer;    ///< shell commands that reproduce the first reported difference
   bool is_point_missing_on_base = false;  ///< that difference is at a point which the base never reached
   std::string host_error;                 ///< the host error that ended the run early, if any

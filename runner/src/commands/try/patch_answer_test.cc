@@ -240,6 +240,29 @@ TEST(PatchTestResult, ReportsWhatWasLeftOutOfTheInput) {
   EXPECT_EQ(patch_result_json(answer).at("posting").at("left_out").at(0).at("reason"), "backport");
 }
 
+TEST(PatchTestResult, DropsWholeParagraphsAtTheLineLimit) {
+  const auto words = [](size_t count) {
+    return fmt::format("{}", fmt::join(std::vector<std::string>(count, "word"), " "));
+  };
+  PatchTestResult answer = sample_answer();
+  answer.findings.differences = {sample_difference(PatchDifference::State::inconclusive, 1)};
+  answer.changed_line_coverage = {line(1, {"A.a"})};
+  answer.compiler_warnings = {"unused variable"};
+  answer.unchecked = answer.repeat_command = words(35);
+  answer.lockdep_omission = words(60);
+  const std::string text = format_patch_summary(answer);
+  EXPECT_TRUE(
+      text.contains("\nCases ran 1 of 1 changed line of code.\n\nFor further results, see --json.\n\n"))
+      << text;
+}
+
+TEST(PatchTestResult, SaysThatNoCaseHasRunWithProbes) {
+  PatchTestResult answer = sample_answer();
+  answer.are_probes_unused = true;
+  EXPECT_TRUE(format_patch_summary(answer).contains("ran the change:\nno case has run with probes.\n"))
+      << format_patch_summary(answer);
+}
+
 TEST(PatchTestResult, StaysWithinLineAndColumnLimits) {
   std::string wide = "\x1b[31m\xff\r";
   for (int i = 0; i < 300; ++i) wide += i % 50 == 0 ? " " : "ä";

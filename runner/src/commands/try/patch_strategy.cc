@@ -286,6 +286,7 @@ std::vector<std::string> PatchStrategy::reproducer_for(const PatchDifference& di
 Strategy::Conclusion PatchStrategy::conclude(WorkerPool& pool) {
   answer_.findings = trials_.findings();
   answer_.changed_line_coverage = kernels_.probes.coverage();
+  answer_.are_probes_unused = kernels_.probes.is_unused();
   answer_.unchecked = unchecked_text(pool.result().cases);
   answer_.interrupted = pool.interrupted();
   answer_.is_out_of_time = pool.is_out_of_time();

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/text/parse_json.h"
+#include "base/text/strings.h"
 #include "base/text/valid_text.h"
 #include "judge/case_skip.h"
 #include "run/worker_pool.h"
@@ -202,13 +203,14 @@ SweepOfChanges PatchSweeper::coverage() const {
   for (const auto& [name, check] : compared_)
     covered.emplace(check.finding().name, check.finding().point.parked_function());
   for (const SweepFinding& finding : state().findings) {
-    const auto add = [&](const SweepPoint& point) {
+    const auto add = [&](const SweepPoint& point, const char* separator) {
       if (covered.emplace(finding.name, point.parked_function()).second)
-        uncompared.push_back(point.full_name() + ": " + finding.cause);
+        uncompared.push_back(point.full_name() + separator + first_line(finding.text));
     };
-    add(finding.point);
+    add(finding.point, ": ");
+    // The text is that of the first point, and can name another node.
     for (const SweepPoint& point : state().points)
-      if (point.cause == finding.name) add(point);
+      if (point.cause == finding.name) add(point, ", like an earlier point: ");
   }
   return {functions_, state(), scenario_count_, uncompared};
 }
