@@ -30,7 +30,10 @@ std::string duration_text(double hours) {
 std::vector<std::string> without_last_findings(std::vector<std::string> lines, std::ptrdiff_t findings_end) {
   if (lines.size() <= kMaxSummaryLines) return lines;
   auto end = lines.insert(lines.begin() + findings_end, "For further results, see --json.");
-  while (end != lines.begin() && (lines.size() > kMaxSummaryLines || !std::prev(end)->empty()))
+  const auto follows_whole_paragraph = [&] {
+    return end - lines.begin() >= 2 && end[-1].empty() && !end[-2].ends_with(':');
+  };
+  while (end != lines.begin() && (lines.size() > kMaxSummaryLines || !follows_whole_paragraph()))
     end = lines.erase(std::prev(end));
   return lines;
 }

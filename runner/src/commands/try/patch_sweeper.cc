@@ -210,7 +210,7 @@ SweepOfChanges PatchSweeper::coverage() const {
     add(finding.point, ": ");
     // The text is that of the first point, and can name another node.
     for (const SweepPoint& point : state().points)
-      if (point.cause == finding.name) add(point, ", like an earlier point: ");
+      if (point.cause == finding.name) add(point, ": like ");
   }
   return {functions_, state(), scenario_count_, uncompared};
 }
