@@ -29,11 +29,8 @@ std::string duration_text(double hours) {
 /// `findings_end` are then dropped, so that the verdict, the baseline and the command remain.
 std::vector<std::string> without_last_findings(std::vector<std::string> lines, std::ptrdiff_t findings_end) {
   if (lines.size() <= kMaxSummaryLines) return lines;
-  auto end = lines.insert(lines.begin() + findings_end, "For further results, see --json.");
-  const auto follows_whole_paragraph = [&] {
-    return end - lines.begin() >= 2 && end[-1].empty() && !end[-2].ends_with(':');
-  };
-  while (end != lines.begin() && (lines.size() > kMaxSummaryLines || !follows_whole_paragraph()))
+  auto end = lines.insert(lines.begin() + findings_end, "See --json for the rest.");
+  while (end != lines.begin() && (lines.size() > kMaxSummaryLines || !std::prev(end)->empty()))
     end = lines.erase(std::prev(end));
   return lines;
 }

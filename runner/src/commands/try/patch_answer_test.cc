@@ -251,8 +251,7 @@ TEST(PatchTestResult, DropsWholeParagraphsAtTheLineLimit) {
   answer.unchecked = answer.repeat_command = words(35);
   answer.lockdep_omission = words(60);
   const std::string text = format_patch_summary(answer);
-  EXPECT_TRUE(
-      text.contains("\nCases ran 1 of 1 changed line of code.\n\nFor further results, see --json.\n\n"))
+  EXPECT_TRUE(text.contains("\nCases ran 1 of 1 changed line of code.\n\nSee --json for the rest.\n\n"))
       << text;
 }
 
