@@ -20,7 +20,7 @@ bool is_excused(const toml::table& sample, const std::string& from = "", const s
   };
   const std::vector<Bug> bugs{
       load_bug(repository_root(), required_string(sample, "bug", "sample"), BugReferences::unchecked)};
-  const std::string name = sample["case"].value_or(bugs.front().case_name);
+  const std::string name = sample.contains("case") ? text_at("case") : bugs.front().case_name;
   CaseResult result;
   result.suite = name.substr(0, name.find('.'));
   result.name = name.substr(name.find('.') + 1);
