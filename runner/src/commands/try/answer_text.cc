@@ -30,8 +30,11 @@ std::string duration_text(double hours) {
 std::vector<std::string> without_last_findings(std::vector<std::string> lines, std::ptrdiff_t findings_end) {
   if (lines.size() <= kMaxSummaryLines) return lines;
   auto end = lines.insert(lines.begin() + findings_end, "See --json for the rest.");
-  while (end != lines.begin() && (lines.size() > kMaxSummaryLines || !std::prev(end)->empty()))
+  bool follows_paragraph = false;
+  while (end != lines.begin() && (lines.size() > kMaxSummaryLines || !follows_paragraph)) {
+    follows_paragraph = std::prev(end)->empty();
     end = lines.erase(std::prev(end));
+  }
   return lines;
 }
 

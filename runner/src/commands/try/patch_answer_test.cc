@@ -240,10 +240,11 @@ TEST(PatchTestResult, ReportsWhatWasLeftOutOfTheInput) {
   EXPECT_EQ(patch_result_json(answer).at("posting").at("left_out").at(0).at("reason"), "backport");
 }
 
+std::string words(size_t count) {
+  return fmt::format("{}", fmt::join(std::vector<std::string>(count, "word"), " "));
+}
+
 TEST(PatchTestResult, DropsWholeParagraphsAtTheLineLimit) {
-  const auto words = [](size_t count) {
-    return fmt::format("{}", fmt::join(std::vector<std::string>(count, "word"), " "));
-  };
   PatchTestResult answer = sample_answer();
   answer.findings.differences = {sample_difference(PatchDifference::State::inconclusive, 1)};
   answer.changed_line_coverage = {line(1, {"A.a"})};
@@ -251,8 +252,28 @@ TEST(PatchTestResult, DropsWholeParagraphsAtTheLineLimit) {
   answer.unchecked = answer.repeat_command = words(35);
   answer.lockdep_omission = words(60);
   const std::string text = format_patch_summary(answer);
-  EXPECT_TRUE(text.contains("\nCases ran 1 of 1 changed line of code.\n\nSee --json for the rest.\n\n"))
+  EXPECT_TRUE(text.contains("\nCases ran 1 of 1 changed line of code.\nSee --json for the rest.\n\n"))
       << text;
+}
+
+TEST(PatchTestResult, KeepsTheCulpritIfTheReproducerDoesNotFit) {
+  PatchTestResult answer = sample_answer();
+  answer.posted_patches.titles = {"ocfs2: tidy up", "ocfs2: free the rest"};
+  answer.findings.differences = {sample_difference(PatchDifference::State::confirmed, 5)};
+  answer.findings.differences.front().base_failure = "node2 hangs";
+  answer.findings.first_suspect_patch = answer.findings.last_suspect_patch = 2;
+  answer.reproducer = {"node1 'umount /mnt'"};
+  answer.unchecked = answer.repeat_command = words(35);
+  answer.posted_patches.remarks = {words(1)};
+  answer.apply_result.left_out = {"fs/ext4/inode.c"};
+  answer.unselected_case_count = 1;
+  answer.interrupted = true;
+  const std::string text = format_patch_summary(answer);
+  EXPECT_TRUE(text.contains("causes the failure.\n")) << text;
+  EXPECT_TRUE(text.contains("on 1 node:\nSee --json for the rest.\n")) << text;
+  const nlohmann::json json = patch_result_json(answer);
+  EXPECT_EQ(json.at("reproducer").at(0), answer.reproducer.front());
+  EXPECT_EQ(json.at("differences").at(0).at("baseline_finding"), "node2 hangs");
 }
 
 TEST(PatchTestResult, SaysThatNoCaseHasRunWithProbes) {
