@@ -176,12 +176,17 @@ TEST(PointOrder, ParksEachPlaceOnceBeforeAnyTwiceAndRareOnesFirst) {
 
 class SweepBatchTest : public StrategyTest {
  protected:
-  /// Sweeps the points a, b and c on fake nodes, and returns the points of each trial.
+  /// Sweeps `points_` on fake nodes, and returns the points of each trial.
   Names sweep() {
     SweepStrategy::Options options{.scenarios = {fake_case("S").spec}};
     options.kernel.info = nlohmann::json::object();
+    Bug bug;
+    bug.id = "leak";
+    bug.case_name = "Fake.S";
+    bug.symptom.finding_regex = "lost objects: 1$";
+    options.known.excuse_known_bugs([bug](const std::string&) { return KernelBugs{{bug}}; });
     SweepState state{.recorded_events = {{"S", 3}}, .repeatable_scenarios = {"S"}};
-    for (const char* name : {"a", "b", "c"})
+    for (const std::string& name : points_)
       state.points.push_back({name, before_message(name), 0, "S", {}, {}, Disturbance::hold, 1});
     SweepStrategy strategy(run_, state, options);
     Names batches;
@@ -190,6 +195,7 @@ class SweepBatchTest : public StrategyTest {
       nlohmann::json data = parse_json(read_file(file));
       CaseResult result = run_batch(data, batches.emplace_back());
       write_file(file, data.dump());
+      if (batches.back() == is_interrupted_after_) stop_.raise();
       return result;
     });
     strategy.run(pool);
@@ -210,18 +216,27 @@ class SweepBatchTest : public StrategyTest {
       data.erase("is_running");
       if (point.name == fences_node_) break;
     }
+    if (ran == is_skipped_alone_) return skipped_by_its_body();
+    if (const auto leaks = audits_after_.find(ran); leaks != audits_after_.end())
+      return recorded("Fake.Any", [&](CaseRecord& record) {
+        for (const std::string& leak : leaks->second) record_audit(record, "objects_released", leak);
+      });
     return !fails_audits_.empty() && ran.find(fails_audits_) != std::string::npos ? kernel_warning()
                                                                                   : passed();
   }
 
   RunOptions run_;
-  std::string fails_in_steps_, fails_audits_, needs_new_nodes_, fences_node_;
+  Names points_{"a", "b", "c"};
+  std::string fails_in_steps_, fails_audits_, needs_new_nodes_, fences_node_, is_interrupted_after_,
+      is_skipped_alone_;
+  std::map<std::string, Names> audits_after_;  ///< their findings, by the points of the trial
   std::vector<PointOutcome> outcomes_;
   std::vector<SweepFinding> findings_;
   int code_ = -1;
 };
 
-constexpr PointOutcome kPassed = PointOutcome::passed, kFailed = PointOutcome::failed;
+constexpr PointOutcome kPassed = PointOutcome::passed, kFailed = PointOutcome::failed,
+                       kKnown = PointOutcome::known;
 
 TEST_F(SweepBatchTest, OneClusterServesAllPoints) {
   EXPECT_EQ(sweep(), Names{"abc"});
@@ -252,6 +267,60 @@ TEST_F(SweepBatchTest, AFailedAuditCountsEvenIfNoPointRepeatsIt) {
   EXPECT_EQ(summary_line(count_tests(pool_->result())), "3 passed, 1 failed, 0 skipped");
   EXPECT_THAT(read_file(run_dir_ / "findings" / findings_.at(0).name / "steps.sh"),
               testing::ContainsRegex("--before a .*\nscenario Fake.S\n.*--before b .*--before c "));
+}
+
+TEST_F(SweepBatchTest, AKnownBugOfItsPointsExplainsAFailedAudit) {
+  audits_after_ = {{"abc", {"lost objects: 2"}}, {"b", {"lost objects: 1"}}};
+  EXPECT_EQ(sweep(), (Names{"abc", "a", "b", "c"}));
+  EXPECT_EQ(outcomes_, (std::vector{kPassed, kKnown, kPassed}));
+  EXPECT_THAT(findings_, testing::IsEmpty());
+  EXPECT_TRUE(fs::is_empty(run_dir_ / "findings"));
+  EXPECT_EQ(excuse_of(pool_->result().cases.at(0)).bugs, Names{"leak"});
+  EXPECT_EQ(code_, 0);
+}
+
+TEST(FailedBatches, AllowEachPointTheDamageOfTheKnownBug) {
+  const std::string one = "lost o2dlm_lockres: # has 1, but lists 0";
+  EXPECT_TRUE(can_add_up_to(one, one, 3));
+  EXPECT_TRUE(can_add_up_to("lost o2dlm_lockres: # has 3, but lists 0", one, 3));
+  for (const char* other :
+       {"lost o2dlm_lockres: # has 4, but lists 0", "lost o2dlm_lockres: # has #, but lists 0",
+        "lost o2dlm_lockres: # has 3, but lists 1", "lost o2dlm_lock: # has 3, but lists 0"})
+    EXPECT_FALSE(can_add_up_to(other, one, 3)) << other;
+}
+
+TEST_F(SweepBatchTest, AKnownBugExplainsNoBatchWithAPointThatIsNotReachedAlone) {
+  audits_after_ = {{"abc", {"lost objects: 2"}}, {"b", {"lost objects: 1"}}};
+  is_skipped_alone_ = "c";
+  EXPECT_EQ(sweep(), (Names{"abc", "a", "b", "c"}));
+  EXPECT_EQ(findings_.size(), 1U);
+  EXPECT_EQ(code_, 1);
+}
+
+TEST_F(SweepBatchTest, AKnownBugExplainsNoFurtherFailureOfABatch) {
+  audits_after_ = {{"abc", {"lost objects: 2", "lost pages: 2"}}, {"b", {"lost objects: 1"}}};
+  sweep();
+  EXPECT_EQ(findings_.size(), 1U);
+  EXPECT_EQ(code_, 1);
+}
+
+TEST_F(SweepBatchTest, AKnownBugExplainsNoBatchWithPointsThatHaveNotRunAlone) {
+  audits_after_ = {{"abc", {"lost objects: 2"}}, {"b", {"lost objects: 1"}}};
+  is_interrupted_after_ = "b";
+  EXPECT_EQ(sweep(), (Names{"abc", "a", "b"}));
+  EXPECT_EQ(findings_.size(), 1U);
+  EXPECT_EQ(code_, 1);
+}
+
+TEST_F(SweepBatchTest, AKnownBugExplainsOnlyTheBatchOfItsPoint) {
+  points_ = {"a", "b", "c", "d"};
+  fences_node_ = "b";
+  audits_after_ = {{"ab", {"lost objects: 2"}}, {"cd", {"lost objects: 2"}}, {"a", {"lost objects: 1"}}};
+  EXPECT_EQ(sweep(), (Names{"ab", "a", "b", "cd", "c", "d"}));
+  ASSERT_EQ(findings_.size(), 1U);
+  EXPECT_THAT(read_file(run_dir_ / "findings" / findings_[0].name / "steps.sh"),
+              testing::ContainsRegex("--before c .*--before d "));
+  EXPECT_EQ(code_, 1);
 }
 
 TEST_F(SweepBatchTest, APointThatAUsedClusterMissesGetsNewNodes) {

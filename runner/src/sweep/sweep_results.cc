@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The part of SweepStrategy that turns the results of trials into points, outcomes and findings.
 #include <algorithm>
+#include <ranges>
 
 #include "base/text/strings.h"
 #include "judge/excuse.h"
@@ -8,6 +9,8 @@
 #include "judge/failure/headline.h"
 #include "report/formats/terminal_text.h"
 #include "report/html/message_chart.h"
+#include "report/write.h"
+#include "run/worker_pool.h"
 #include "sweep/scenarios.h"
 #include "sweep/sweep_finding.h"
 #include "sweep/sweep_strategy.h"
@@ -116,8 +119,11 @@ void SweepStrategy::on_batch(const std::vector<size_t>& batch, const nlohmann::j
   // The script then ends with an undisturbed run, which repeats the steps between two points.
   if (fails_between_points) whole.trigger = {};
   excuse_known_bugs(whole, result);
+  std::vector<SweepPoint> reached_points;
+  for (const auto [index, was_reached] : std::views::zip(batch, reached))
+    if (was_reached) reached_points.push_back(state_.points[index]);
   if (result.failed())
-    add_failure(whole, result, first_points(reached.size() - (fails_between_points ? 0 : 1)), true);
+    add_failure(whole, result, first_points(reached.size() - (fails_between_points ? 0 : 1)), reached_points);
 }
 
 void SweepStrategy::on_point(SweepPoint& point, CaseResult& result,
@@ -127,13 +133,16 @@ void SweepStrategy::on_point(SweepPoint& point, CaseResult& result,
                   : result.verdict == Verdict::skip ? PointOutcome::not_reached
                   : result.failed()                 ? PointOutcome::failed
                                                     : PointOutcome::known;
+  if (point.outcome == PointOutcome::known) failed_batches_.add_known_failure(point, result);
   const bool is_new_finding = result.failed() && add_failure(point, result, earlier_points);
   // The first point of a finding keeps its turn, so that the next sweep shows whether the bug is still there.
   if (options_.position && !is_new_finding) options_.position->mark_run(point);
 }
 
 bool SweepStrategy::add_failure(SweepPoint& point, CaseResult& result,
-                                const std::vector<SweepPoint>& earlier_points, bool is_of_batch) {
+                                const std::vector<SweepPoint>& earlier_points,
+                                const std::optional<std::vector<SweepPoint>>& reached_in_batch) {
+  const bool is_of_batch = reached_in_batch.has_value();
   const Finding failure = main_finding_of(result);
   const std::string cause = cause_of(failure);
   std::vector<SweepFinding>& findings = state_.findings;
@@ -153,12 +162,40 @@ bool SweepStrategy::add_failure(SweepPoint& point, CaseResult& result,
       .parked_task = is_of_batch ? "" : last_parked_task(run_dir_ / result.folder(), point),
       .is_of_batch = is_of_batch};
   if (is_new) *finding = latest;
+  if (reached_in_batch) failed_batches_.add(latest, *reached_in_batch, result, pool_->result().cases.size());
   on_failure(latest, is_new);
   point.cause = finding->name;
   write_folder(*finding);
   result.artefacts.push_back({"finding", "findings/" + finding->name + "/report.txt"});
   print_wrapped(options_.out, "FAILED    {}: {}\n", point.full_name(), headline_of(result, failure));
   return is_new;
+}
+
+void SweepStrategy::excuse_explained_batches() {
+  std::map<std::string, SweepFinding> unexplained;  // the first of each cause
+  for (const FailedBatches::Batch& batch : failed_batches_.all()) {
+    const std::optional<Excuse> excuse = failed_batches_.excuse_for(batch, state_.points);
+    if (!excuse) {
+      unexplained.emplace(batch.finding.cause, batch.finding);
+      continue;
+    }
+    CaseResult& result = pool_->result().cases.at(batch.result_index);
+    excuse_failure(result, *excuse);
+    std::erase_if(result.artefacts, [](const Artefact& one) { return one.label == "finding"; });
+    write_case_reports(result, run_dir_);
+    print_wrapped(options_.out, "KNOWN     {}: {}\n", batch.finding.point.full_name(), excuse->text);
+  }
+  for (auto finding = state_.findings.begin(); finding != state_.findings.end();)
+    if (!finding->is_of_batch) {
+      ++finding;
+    } else if (unexplained.contains(finding->cause)) {
+      *finding = unexplained.at(finding->cause);
+      write_folder(*finding++);
+    } else {
+      std::error_code ignored;
+      fs::remove_all(run_dir_ / "findings" / finding->name, ignored);
+      finding = state_.findings.erase(finding);
+    }
 }
 
 void SweepStrategy::on_failure(const SweepFinding& finding, bool is_new) {

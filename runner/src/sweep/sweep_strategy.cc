@@ -71,6 +71,7 @@ void SweepStrategy::run(WorkerPool& pool) {
   }
   run_queue();
   run_points(options_.only_lists ? 0 : std::numeric_limits<ptrdiff_t>::max());
+  excuse_explained_batches();
   save_state(true);
 }
 

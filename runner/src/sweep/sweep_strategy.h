@@ -10,6 +10,7 @@
 #include "kernel/builds.h"
 #include "run/activity_line.h"
 #include "run/strategy.h"
+#include "sweep/failed_batches.h"
 #include "sweep/point_order.h"
 #include "sweep/point_queue.h"
 #include "sweep/sweep_state.h"
@@ -71,9 +72,12 @@ class SweepStrategy : public Strategy {
   void on_batch(const std::vector<size_t>& batch, const nlohmann::json& output, CaseResult& result);
   /// `earlier_points` have run on the same nodes.
   void on_point(SweepPoint& point, CaseResult& result, const std::vector<SweepPoint>& earlier_points = {});
-  /// Returns whether the point is now the first of its finding.
+  /// Returns whether the point is now the first of its finding. `reached_in_batch` is set if the audits of
+  /// a batch have failed.
   bool add_failure(SweepPoint& point, CaseResult& result, const std::vector<SweepPoint>& earlier_points = {},
-                   bool is_of_batch = false);
+                   const std::optional<std::vector<SweepPoint>>& reached_in_batch = {});
+  /// Can remove findings, so no task may follow.
+  void excuse_explained_batches();
   void on_repetition(SweepFinding& finding, const CaseResult& result);
   const CaseSpec& scenario_of(const SweepPoint& point) const;
   void write_folder(const SweepFinding& finding) const;
@@ -84,6 +88,7 @@ class SweepStrategy : public Strategy {
   fs::path run_dir_;
   std::deque<Task> tasks_;  ///< these go before the points
   PointQueue queue_{state_};
+  FailedBatches failed_batches_{state_.findings};
   ptrdiff_t points_to_start_ = 0;
   HostClock::time_point next_save_at_;
   HostClock::time_point points_started_at_;
@@ -94,7 +99,7 @@ class SweepStrategy : public Strategy {
   std::map<std::string, int> excused_recordings_;  ///< by scenario
   std::set<std::string> reached_functions_;        ///< by the recordings of this process
   bool has_unusable_scenario_ = false;
-  const WorkerPool* pool_ = nullptr;
+  WorkerPool* pool_ = nullptr;
   ActivityLine status_line_;
 };
 
