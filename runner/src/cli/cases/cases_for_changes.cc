@@ -2,6 +2,7 @@
 #include "cli/cases/cases_for_changes.h"
 
 #include <algorithm>
+#include <array>
 #include <map>
 
 #include "base/files/paths.h"
@@ -52,17 +53,22 @@ StackChoice cluster_stack_for_changed_files(const std::vector<std::string>& path
   return choice;
 }
 
+bool is_locking_code(const std::string& path) {
+  constexpr std::array kPrefixes{"fs/dlm/",           "fs/ocfs2/dlm/",   "fs/ocfs2/cluster/",
+                                 "fs/ocfs2/dlmglue.", "fs/ocfs2/locks.", "fs/ocfs2/stack_",
+                                 "fs/gfs2/glock.",    "fs/gfs2/glops.",  "fs/gfs2/lock_dlm."};
+  return std::ranges::any_of(kPrefixes, [&](const char* prefix) { return path.starts_with(prefix); });
+}
+
 std::vector<std::string> race_variants_for_changed_files(const std::vector<std::string>& paths) {
   static const std::map<std::string, std::vector<std::string>> prefixes_by_variant{
-      {"",
-       {"fs/ocfs2/dlm/", "fs/ocfs2/cluster/", "fs/ocfs2/dlmglue.", "fs/ocfs2/locks.",
-        "fs/ocfs2/stack_o2cb."}},
       {"/dlm", {"fs/dlm/", "fs/ocfs2/dlmglue.", "fs/ocfs2/locks.", "fs/ocfs2/stack_user."}},
-      {"/dlm_gfs2", {"fs/dlm/", "fs/gfs2/glock.", "fs/gfs2/glops.", "fs/gfs2/lock_dlm."}}};
+      {"/dlm_gfs2", {"fs/dlm/", "fs/gfs2/"}}};
   const auto is_changed = [&](const std::string& prefix) {
     return std::ranges::any_of(paths, [&](const std::string& path) { return path.starts_with(prefix); });
   };
   std::vector<std::string> out;
+  if (changes_code_of_o2cb_cases(paths)) out.emplace_back();
   for (const auto& [variant, prefixes] : prefixes_by_variant)
     if (std::ranges::any_of(prefixes, is_changed)) out.push_back(variant);
   return out;

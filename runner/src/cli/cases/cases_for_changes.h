@@ -21,11 +21,14 @@ bool is_only_covered_by_dlm_stack(const std::string& path);
 /// result is empty if the default cases suffice.
 StackChoice cluster_stack_for_changed_files(const std::vector<std::string>& paths);
 
-/// Returns the suffixes of the variants of Races.*, such as /dlm, whose locking the kernel files `paths`
-/// implement.
+/// Returns whether a kernel file belongs to a lock manager, or to a file system's interface to it.
+bool is_locking_code(const std::string& path);
+
+/// Returns the suffixes of the variants of Races.*, such as /dlm, that test the kernel files `paths`. OCFS2
+/// runs on fs/dlm only if its locking has changed.
 std::vector<std::string> race_variants_for_changed_files(const std::vector<std::string>& paths);
 
-/// Returns the cheap reproducers for the changed directories, and Races.* if a lock manager has changed.
+/// Returns the cheap reproducers and Races.* for the changed directories.
 /// Registers the variants among these, which invalidates pointers to registered cases.
 std::vector<std::string> regression_cases_for_changed_files(const std::vector<std::string>& paths);
 

@@ -147,7 +147,7 @@ std::set<std::string> cases_before_sweep(const std::vector<std::string>& paths,
                                          const std::vector<std::string>& regression_cases) {
   // Most bugs of the locking code are races, and a gross one fails the first recording too.
   const auto is_other_cluster_code = [](const std::string& path) {
-    return is_cluster_code(path) && race_variants_for_changed_files({path}).empty();
+    return is_cluster_code(path) && !is_locking_code(path);
   };
   std::set<std::string> out;
   if (std::ranges::none_of(paths, is_other_cluster_code)) return out;
