@@ -11,6 +11,13 @@ namespace o2lab {
 
 namespace {
 
+/// A sweep takes many nights, and its own budget leaves the rest of each to the other configurations.
+bool is_sweep_with_budget(const Configuration& row) {
+  return row.kind == "sweep" && std::ranges::any_of(row.options, [](const std::string& option) {
+           return option.starts_with("--budget");
+         });
+}
+
 const nlohmann::json& object_at(const nlohmann::json& parent, const std::string& key) {
   static const nlohmann::json empty = nlohmann::json::object();
   const auto found = parent.find(key);
@@ -61,7 +68,7 @@ std::vector<Configuration> NightMatrix::in_order_of_turns(std::vector<Configurat
     for (const nlohmann::json& cell : cells_of(row.name)) nights.push_back(cell.value("tried", ""));
     if (nights.empty()) nights.emplace_back();
     std::ranges::sort(nights);
-    return std::tuple(!row.is_main, nights[nights.size() / 2], nights.back());
+    return std::tuple(!row.is_main, !is_sweep_with_budget(row), nights[nights.size() / 2], nights.back());
   });
   return table;
 }

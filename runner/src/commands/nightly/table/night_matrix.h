@@ -17,7 +17,8 @@ class NightMatrix {
   explicit NightMatrix(const fs::path& dir);
 
   std::string last_tried(const std::string& configuration, const std::string& item) const;
-  /// Returns the main configuration, and then the others, longest untested first.
+  /// Returns the main configuration, the sweeps that have their own --budget, and then the others, longest
+  /// untested first.
   std::vector<Configuration> in_order_of_turns(std::vector<Configuration> table) const;
   /// Returns source.json of the last night before this one in which the row was built; may be an empty
   /// object.
