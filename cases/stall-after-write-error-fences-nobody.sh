@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Guards: the nodes extend their write timeouts in a common stall that begins one heartbeat after a write error
 # Nodes: 2
+# Stack: o2cb
 # Topology: kernel-defaults
 # Ready: heartbeat
 # Selection: nightly
