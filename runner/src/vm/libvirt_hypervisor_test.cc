@@ -136,7 +136,8 @@ void in_a_process(const std::function<void()>& body, int expected = 0) {
       // An earlier test may have changed the user ID. That closes /proc/PID/fd, through which QEMU opens the
       // guest's RAM, to processes without CAP_SYS_PTRACE.
       ::prctl(PR_SET_DUMPABLE, 1);
-      body();
+      // The supervisor would print the reason of an exception far from the name of the test.
+      EXPECT_NO_THROW(body());
       return testing::Test::HasFailure() ? 1 : 0;
     }));
   int status = 0;
