@@ -176,11 +176,12 @@ LAB_CASE(
   work.wait_for(3, 60s);
   const LinkCounters counters(lab, {{1, 3}, {2, 3}, {3, 1}, {3, 2}});
   QuorumExpectation quorum(lab, {});
+  const Duration timeout = lab.has_o2cb() ? lab.topology().idle_timeout : lab.topology().token;
   for (int flap = 0; flap < 15; ++flap) {
     Undo cut = lab.cut({3}, {1, 2}).may_miss();
-    lab.let_pass(fmt::format("flap {}: down", flap), lab.topology().idle_timeout / 10);
+    lab.let_pass(fmt::format("flap {}: down", flap), timeout / 10);
     cut.now();
-    lab.let_pass("the links are up", lab.topology().idle_timeout / 5);
+    lab.let_pass("the links are up", timeout / 5);
   }
   lab.let_pass("time for a quorum decision after the last flap", lab.topology().quorum_decision_latest());
   quorum.verify();

@@ -30,9 +30,13 @@ void expect_link_fault_harmless(Lab& lab, const LinkPolicy& policy, const char* 
   expect_all_alive(lab, quorum.since());
 }
 
-LAB_CASE(Network, LossAloneDisturbsNobody, Nightly(),
-         Guards("losing 10 % of all frames triggers no quorum decision and loses no data")) {
-  expect_link_fault_harmless(lab, {.loss = 0.1}, "lost", &LinkStats::lost);
+LAB_CASE(
+    Network, LossAloneDisturbsNobody, Nightly(),
+    Guards(
+        "losing 10 % of all frames, except those of corosync, triggers no quorum decision and loses no data")) {
+  // At this rate, corosync sometimes loses its token for longer than the timeout.
+  const Match match = lab.has_o2cb() ? Match::all : Match::tcp_port;
+  expect_link_fault_harmless(lab, {.loss = 0.1, .match = match}, "lost", &LinkStats::lost);
 }
 
 LAB_CASE(Network, DuplicatesAloneDisturbNobody, Nightly(),
