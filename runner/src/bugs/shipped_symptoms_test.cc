@@ -88,6 +88,22 @@ TEST(ShippedSymptoms, RetryAnOvertakenReplayButNoUnreadableJournal) {
   EXPECT_FALSE(retries("I/O error, dev sda, sector 88 op 0x0:(READ) flags 0x0 phys_seg 1 prio class 2\n"));
 }
 
+TEST(ShippedSymptoms, RetryARepeatedLogHeaderOnlyAfterAnOvertakenReplay) {
+  const auto retries = [](const std::string& damage, const std::string& console) {
+    return is_retried("gfs2-mount-overtakes-replay",
+                      {.text = "audit fsck_clean: shared1.img: fsck.gfs2 -y on a copy: " + damage,
+                       .kind = FindingKind::audit,
+                       .audit = "fsck_clean",
+                       .of_data = true},
+                      "gfs2: fsid=lab:volume0.0: jid=0: Journal replayed in 54ms\n" + console);
+  };
+  const std::string header = "Journal block 1638 (0x666): sequence no. 0x811 out of order.",
+                    error = "fatal: filesystem consistency error - function = gfs2_make_fs_rw, file =\n";
+  EXPECT_TRUE(retries(header, error));
+  EXPECT_FALSE(retries(header, ""));
+  EXPECT_FALSE(retries("Link count inconsistent for inode 18540 (0x486c) has 5 but fsck found 2.", error));
+}
+
 // Any change above such a line would turn a known bug into a new failure.
 TEST(ShippedSymptoms, NameNoLineOfASourceFile) {
   const Pattern line_number(R"(line = [0-9]|\.[ch]:[0-9])");
