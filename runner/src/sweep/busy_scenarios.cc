@@ -238,6 +238,7 @@ void busy_restart_scenario(Lab& lab) {
     if (cluster.is_user_mode()) cluster.wait_for_jobs();
     cluster.let_pass("let the timers of the stopped stack expire",
                      lab.has_o2cb() ? lab.topology().idle_timeout + 5s : 5s);
+    cluster.end_own_work();
     lab.step("start the stack");
     lab.stack().configure({&lab.node(kEventNode)});
     if (lab.has_o2cb()) link_all_nodes(lab.cluster(), lab.o2cb(), 0);

@@ -210,7 +210,7 @@ void ScenarioCluster::section(const std::vector<std::string>& focus, const std::
   traits.longest_stall = longest_stall_of(lab_);
   lab_.sweep_section([&] {
     // A busy scenario has work of its own.
-    rivals_.emplace(lab_, jobs_, is_busy_ ? NodeSet() : NodeSet{1, 2});
+    rivals_.emplace(lab_, jobs_, !is_busy_);
     const Undo end_rivals([&] { rivals_.reset(); });
     steps();
     rivals_->finish();

@@ -52,6 +52,8 @@ class ScenarioCluster {
   /// Marks a section in which the work of the nodes 1 and 2 meets an event of `event_node`.
   void busy_section(int event_node, const std::vector<std::string>& focus,
                     const std::function<void()>& steps);
+  /// Gives the remaining steps of a busy section the rivals of an ordinary one.
+  void end_own_work() { rivals_->use_shared_lock(); }
   /// Writes on every node, and waits until the dead nodes have left the lock domain.
   void wait_for_recovery();
   /// Returns the living nodes that have the volume mounted.

@@ -26,10 +26,10 @@ std::string read_status_command(Lab& lab) {
   return fmt::format("cd /sys/kernel/debug; cat {} 2>&- || :", files);
 }
 
-SectionRivals::SectionRivals(Lab& lab, NodeJobs& jobs, const NodeSet& workers)
+SectionRivals::SectionRivals(Lab& lab, NodeJobs& jobs, bool uses_shared_lock)
     : lab_(lab),
       jobs_(jobs),
-      workers_(workers),
+      uses_shared_lock_(uses_shared_lock),
       stalls_(lab.triggers().section_stalls()),
       read_status_(stalls_.empty() ? "" : read_status_command(lab)) {
   if (!stalls_.empty()) thread_ = std::jthread([this](const std::stop_token& stop) { accompany(stop); });
@@ -59,7 +59,7 @@ void SectionRivals::accompany(const std::stop_token& stop) {
   try {
     const auto stall = std::ranges::find_if(stalls_, &TriggeredFault::has_fired);
     jobs_.start(stall->wait(0s), "read the status files", "status", read_status_, NodeJobs::Order::at_once);
-    for (const int node : workers_)
+    for (const int node : uses_shared_lock_ ? NodeSet{1, 2} : NodeSet())
       jobs_.start(node, "use a shared lock", "rival", "read x </mnt/log || :; echo >>/mnt/log",
                   NodeJobs::Order::at_once);
   } catch (const std::exception& error) {

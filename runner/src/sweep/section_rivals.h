@@ -18,9 +18,12 @@ class SectionRivals {
   /// Outlasts the timers after which both lock managers purge an unused lock.
   static constexpr Duration kQuietTime = 16s;
 
-  /// `workers` keep the volume mounted throughout the section. Does nothing unless a hold or park is armed.
-  SectionRivals(Lab& lab, NodeJobs& jobs, const NodeSet& workers);
+  /// Does nothing unless a hold or park is armed.
+  SectionRivals(Lab& lab, NodeJobs& jobs, bool uses_shared_lock);
 
+  /// Lets the nodes 1 and 2 use a shared lock during a stall that begins from now on. They must keep the
+  /// volume mounted.
+  void use_shared_lock() { uses_shared_lock_ = true; }
   bool has_stalled() const;
   /// Keeps the stall in force for at least `time` from now.
   void extend_stall(Duration time = kQuietTime);
@@ -33,7 +36,7 @@ class SectionRivals {
 
   Lab& lab_;
   NodeJobs& jobs_;
-  const NodeSet workers_;
+  std::atomic<bool> uses_shared_lock_;
   const std::vector<TriggeredFault> stalls_;
   const std::string read_status_;
   std::atomic<TimePoint> release_at_{TimePoint()};
