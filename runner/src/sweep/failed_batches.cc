@@ -35,8 +35,10 @@ void FailedBatches::add(const SweepFinding& finding, const std::vector<SweepPoin
 }
 
 void FailedBatches::add_known_failure(const SweepPoint& point, const CaseResult& result) {
+  // In the findings of other checks, a number may be an error code, and further lines may show other damage.
   for (const Finding& failure : failures_of(result))
-    known_failures_.push_back({point.full_name(), cause_of(failure), excuse_of(result).bugs});
+    if (failure.audit == "lock_objects_released")
+      known_failures_.push_back({point.full_name(), cause_of(failure), excuse_of(result).bugs});
 }
 
 std::optional<Excuse> FailedBatches::excuse_for(const Batch& batch,

@@ -25,7 +25,7 @@ class FailedBatches {
 
   void add(const SweepFinding& finding, const std::vector<SweepPoint>& reached_points,
            const CaseResult& result, size_t result_index);
-  /// `result` has failed as expected.
+  /// `result` has failed as expected. Only leaks of lock objects count.
   void add_known_failure(const SweepPoint& point, const CaseResult& result);
 
   const std::vector<Batch>& all() const { return batches_; }

@@ -185,7 +185,8 @@ class SweepBatchTest : public StrategyTest {
     bug.case_name = "Fake.S";
     bug.symptom.finding_regex = "lost objects: 1$";
     options.known.excuse_known_bugs([bug](const std::string&) { return KernelBugs{{bug}}; });
-    SweepState state{.recorded_events = {{"S", 3}}, .repeatable_scenarios = {"S"}};
+    SweepState state{
+        .recorded_events = {{"S", 3}}, .findings = findings_before_resume_, .repeatable_scenarios = {"S"}};
     for (const std::string& name : points_)
       state.points.push_back({name, before_message(name), 0, "S", {}, {}, Disturbance::hold, 1});
     SweepStrategy strategy(run_, state, options);
@@ -219,13 +220,15 @@ class SweepBatchTest : public StrategyTest {
     if (ran == is_skipped_alone_) return skipped_by_its_body();
     if (const auto leaks = audits_after_.find(ran); leaks != audits_after_.end())
       return recorded("Fake.Any", [&](CaseRecord& record) {
-        for (const std::string& leak : leaks->second) record_audit(record, "objects_released", leak);
+        for (const std::string& leak : leaks->second) record_audit(record, audit_, leak);
       });
     return !fails_audits_.empty() && ran.find(fails_audits_) != std::string::npos ? kernel_warning()
                                                                                   : passed();
   }
 
   RunOptions run_;
+  std::string audit_ = "lock_objects_released";
+  std::vector<SweepFinding> findings_before_resume_;
   Names points_{"a", "b", "c"};
   std::string fails_in_steps_, fails_audits_, needs_new_nodes_, fences_node_, is_interrupted_after_,
       is_skipped_alone_;
@@ -293,6 +296,29 @@ TEST_F(SweepBatchTest, AKnownBugExplainsNoBatchWithAPointThatIsNotReachedAlone) 
   audits_after_ = {{"abc", {"lost objects: 2"}}, {"b", {"lost objects: 1"}}};
   is_skipped_alone_ = "c";
   EXPECT_EQ(sweep(), (Names{"abc", "a", "b", "c"}));
+  EXPECT_EQ(findings_.size(), 1U);
+  EXPECT_EQ(code_, 1);
+}
+
+TEST_F(SweepBatchTest, AKnownBugExplainsNoMoreThanOneLeakForEachPoint) {
+  audits_after_ = {{"abc", {"lost objects: 4"}}, {"b", {"lost objects: 1"}}};
+  sweep();
+  EXPECT_EQ(findings_.size(), 1U);
+}
+
+TEST_F(SweepBatchTest, AKnownBugExplainsOnlyALeakOfLockObjects) {
+  audit_ = "other";
+  audits_after_ = {{"abc", {"lost objects: 2"}}, {"b", {"lost objects: 1"}}};
+  sweep();
+  EXPECT_EQ(findings_.size(), 1U);
+}
+
+TEST_F(SweepBatchTest, AResumeKeepsTheFindingOfABatch) {
+  audits_after_ = {{"abc", {"lost objects: 2"}}};
+  sweep();
+  findings_before_resume_ = findings_;
+  audits_after_["b"] = {"lost objects: 1"};
+  sweep();
   EXPECT_EQ(findings_.size(), 1U);
   EXPECT_EQ(code_, 1);
 }
