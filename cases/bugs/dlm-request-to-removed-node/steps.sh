@@ -13,6 +13,6 @@ node1 'cat /mnt/file'
 # The lockspace cannot work without the connection, so the audits must not use node 1.
 node1 'echo 1 >/proc/sys/kernel/panic_on_warn'
 # dlm_controld removes this directory when corosync has lost a node, and may stop the lockspace only some milliseconds later.
-node1 'rmdir /sys/kernel/config/dlm/cluster/comms/2; (sleep 2; flock -s /mnt/file true) >/dev/null 2>&1 </dev/null &'
+node1 'rmdir /sys/kernel/config/dlm/cluster/comms/2 || exit; (sleep 2; flock -s /mnt/file true) >/dev/null 2>&1 </dev/null &'
 sleep 10
 fault kill node1
