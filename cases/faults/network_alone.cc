@@ -33,9 +33,10 @@ void expect_link_fault_harmless(Lab& lab, const LinkPolicy& policy, const char* 
 LAB_CASE(
     Network, LossAloneDisturbsNobody, Nightly(),
     Guards(
-        "losing 10 % of all frames, except those of corosync, triggers no quorum decision and loses no data")) {
-  // At this rate, corosync sometimes loses its token for longer than the timeout.
-  const Match match = lab.has_o2cb() ? Match::all : Match::tcp_port;
+        "losing 10 % of all frames, or of the DLM's TCP segments, triggers no quorum decision and loses no data")) {
+  // At this rate, corosync sometimes loses its token for longer than the timeout. The switch
+  // cannot single out SCTP.
+  const Match match = lab.has_o2cb() || lab.topology().dlm_protocol == "sctp" ? Match::all : Match::tcp_port;
   expect_link_fault_harmless(lab, {.loss = 0.1, .match = match}, "lost", &LinkStats::lost);
 }
 
