@@ -177,11 +177,13 @@ LAB_CASE(
   const LinkCounters counters(lab, {{1, 3}, {2, 3}, {3, 1}, {3, 2}});
   QuorumExpectation quorum(lab, {});
   const Duration timeout = lab.has_o2cb() ? lab.topology().idle_timeout : lab.topology().token;
+  // With shorter pauses, each retransmission of corosync's token can fall into the next flap.
+  const Duration pause = lab.has_o2cb() ? timeout / 5 : timeout;
   for (int flap = 0; flap < 15; ++flap) {
     Undo cut = lab.cut({3}, {1, 2}).may_miss();
     lab.let_pass(fmt::format("flap {}: down", flap), timeout / 10);
     cut.now();
-    lab.let_pass("the links are up", timeout / 5);
+    lab.let_pass("the links are up", pause);
   }
   lab.let_pass("time for a quorum decision after the last flap", lab.topology().quorum_decision_latest());
   quorum.verify();
